@@ -23,6 +23,9 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
     private static final int BODY = 16;
     private static final int CHECKSUM = 72;
 
+    /// More than can ever be counted, with room for those that follow.
+    private static final int TXID_BITS = 62;
+
     /// A meta page that was read: the meta, or what is wrong with it.
     sealed interface Decoded {
         record Valid(Meta meta) implements Decoded {}
@@ -46,13 +49,17 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
         if (pageSize < 1024 || pageSize > 1 << 24 || Integer.bitCount(pageSize) != 1) {
             return new Decoded.Invalid("page size " + Integer.toUnsignedString(pageSize) + " makes no sense");
         }
+        long txid = page.getLong(at + 64);
+        if (txid >>> TXID_BITS != 0) {
+            return new Decoded.Invalid("transaction id " + Long.toUnsignedString(txid) + " makes no sense");
+        }
         return new Decoded.Valid(new Meta(
                 pageSize,
                 page.getLong(at + 32),
                 page.getLong(at + 40),
                 page.getLong(at + 48),
                 page.getLong(at + 56),
-                page.getLong(at + 64)));
+                txid));
     }
 
     /// Writes the whole page of that number at the start of `into`.

@@ -351,7 +351,7 @@ public final class Wal implements Closeable {
     private void requireNoGap(List<Entry> entries) {
         long last = lastIndex;
         for (var entry : entries) {
-            if (entry.index() > last + 1) {
+            if (entry.index() - 1 > last) {
                 throw new IllegalStateException("entry " + entry.index() + " after " + last);
             }
             last = entry.index();
