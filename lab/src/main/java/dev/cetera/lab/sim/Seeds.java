@@ -38,13 +38,14 @@ final class Seeds {
 
     /// Blocks until all are done, or one has failed or does not end.
     ///
+    /// @param seconds after which no further one begins
     /// @throws IllegalStateException when one could not be judged
-    Result run(long first, long count) throws InterruptedException {
+    Result run(long first, long count, double seconds) throws InterruptedException {
         next.set(first);
         added = first;
         var workers = new ArrayList<Thread>();
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-            workers.add(Thread.ofPlatform().name("sim-", i).daemon(true).start(() -> work(first + count)));
+            workers.add(Thread.ofPlatform().name("sim-", i).daemon(true).start(() -> work(first + count, seconds)));
         }
         String stuck = null;
         for (var worker : workers) {
@@ -60,8 +61,8 @@ final class Seeds {
         }
     }
 
-    private void work(long end) {
-        while (mayGoOn()) {
+    private void work(long end, double seconds) {
+        while (mayGoOn() && progress.seconds() < seconds) {
             long seed = next.getAndIncrement();
             if (seed >= end) {
                 return;

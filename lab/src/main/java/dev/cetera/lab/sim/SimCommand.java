@@ -21,9 +21,16 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class SimCommand implements Callable<Integer> {
     private static final List<Integer> MIX = List.of(1, 3, 5);
+    private static final long USUAL_SEEDS = 1000;
 
-    @Option(names = "--seeds", description = "How many seeds to run (default: ${DEFAULT-VALUE}).")
-    private long seeds = 1000;
+    /// More than any time is enough for.
+    private static final long ALL_SEEDS = 1L << 40;
+
+    @Option(names = "--seeds", description = "How many seeds to run (default: 1000, or as many as --minutes allow).")
+    private @Nullable Long seeds;
+
+    @Option(names = "--minutes", description = "Begin no further seed after so long (default: no limit).")
+    private @Nullable Double minutes;
 
     @Option(names = "--seed", description = "The first one (default: a random one).")
     private @Nullable Long seed;
@@ -46,14 +53,21 @@ public final class SimCommand implements Callable<Integer> {
             System.err.println("--members " + members + ": a cluster has at least 1");
             return 2;
         }
-        if (seeds < 1) {
+        if (seeds != null && seeds < 1) {
             System.err.println("--seeds " + seeds + ": at least 1");
             return 2;
         }
-        long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(1L << 40);
-        System.out.println("seeds " + first + " to " + (first + seeds - 1));
-        var progress = SimProgress.start(seeds, isTerminal());
-        var result = new Seeds(this::membersOf, progress).run(first, seeds);
+        if (minutes != null && !(minutes > 0)) {
+            System.err.println("--minutes " + minutes + ": more than 0");
+            return 2;
+        }
+        long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(ALL_SEEDS);
+        long count = seeds != null ? seeds : minutes != null ? ALL_SEEDS : USUAL_SEEDS;
+        boolean counted = count < ALL_SEEDS;
+        System.out.println("seeds " + first + (counted ? " to " + (first + count - 1) : " and on"));
+        var progress = SimProgress.start(counted ? "of " + count + " seeds" : "seeds", isTerminal());
+        var result = new Seeds(this::membersOf, progress)
+                .run(first, count, minutes == null ? Double.POSITIVE_INFINITY : minutes * 60);
         progress.stop();
         System.out.print(result.sum().table());
         System.out.printf(

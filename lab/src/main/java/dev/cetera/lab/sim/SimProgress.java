@@ -7,19 +7,20 @@ final class SimProgress {
     private static final long ELSEWHERE_NANOS = 10_000_000_000L;
     private static final String CLEAR = "\r\u001b[K";
 
-    private final long seeds;
+    private final String goal;
     private final boolean terminal;
     private final long started = System.nanoTime();
     private long shownAt = started;
     private long done;
 
-    private SimProgress(long seeds, boolean terminal) {
-        this.seeds = seeds;
+    private SimProgress(String goal, boolean terminal) {
+        this.goal = goal;
         this.terminal = terminal;
     }
 
-    static SimProgress start(long seeds, boolean terminal) {
-        return new SimProgress(seeds, terminal);
+    /// @param goal how many seeds there are to be, or for how long
+    static SimProgress start(String goal, boolean terminal) {
+        return new SimProgress(goal, terminal);
     }
 
     double seconds() {
@@ -36,10 +37,10 @@ final class SimProgress {
             return;
         }
         shownAt = now;
-        var line = "%d of %d seeds, %.1f a second, %d requests answered, %d faults, %d watch events"
+        var line = "%d %s, %.1f a second, %d requests answered, %d faults, %d watch events"
                 .formatted(
                         done,
-                        seeds,
+                        goal,
                         done / seconds(),
                         sum.of("outcomes", "answered"),
                         sum.all("faults"),
