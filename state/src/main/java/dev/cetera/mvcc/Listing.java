@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The key-values of a range as of one moment, in key order, to be read piece by piece: what nobody has asked
 /// for yet costs no memory. How many there are and how many bytes is known from the start, by a walk through
-/// all of them that keeps only what is asked to be kept if it is not long.
+/// the index or, where they are filtered or cut, through all of them.
 ///
 /// It is open from then on, and holds a snapshot of the file: so neither a compaction nor another file comes
 /// in between two pieces, and the file cannot reuse pages meanwhile.
@@ -35,6 +35,10 @@ public final class Listing implements Closeable {
         KeyValue of(KeyValue stored);
     }
 
+    /// What is known from the start; see the methods of these names.
+    private record Survey(
+            long number, long bytes, boolean more, @Nullable List<KeyValue> whole) {}
+
     private final Store store;
     private final View view;
     private final byte @Nullable [] end;
@@ -42,10 +46,7 @@ public final class Listing implements Closeable {
     private final int lookAhead;
     private final Shape shape;
     private final long inRange;
-    private final boolean more;
-    private final long number;
-    private final long bytes;
-    private final @Nullable List<KeyValue> whole;
+    private final Survey survey;
 
     // ---- whoever reads a piece has these to itself; the lock before and behind it hands them on ----
     private final Queue<Version> ahead = new ArrayDeque<>();
@@ -75,32 +76,60 @@ public final class Listing implements Closeable {
         this.shape = shape;
         this.inRange = view.count(query.key(), end, at);
         synchronized (this) {
-            long most = query.mostKeyValues();
-            long taken = 0;
-            long sum = 0;
-            var kept = new ArrayList<KeyValue>();
             next = query.key();
-            var kv = shaped();
-            for (; kv != null && taken < most; kv = shaped()) {
-                taken++;
-                sum += kv.listedBytes();
-                if (sum <= keep) {
-                    kept.add(kv);
-                } else if (!kept.isEmpty()) {
-                    kept = new ArrayList<>();
-                }
-            }
-            more = kv != null;
-            number = taken;
-            bytes = sum;
-            left = taken;
+            long most = query.mostKeyValues();
+            survey = shape.equals(Shape.AS_STORED) ? surveyIndex(most, keep) : surveyValues(most, keep);
+            left = survey.number();
             ahead.clear();
             next = query.key();
-            whole = sum <= keep ? kept : null;
-            if (whole != null) {
+            if (survey.whole() != null) {
                 close();
             }
         }
+    }
+
+    /// What is as it is stored, the index can measure.
+    private Survey surveyIndex(long most, long keep) throws IOException, GoneException {
+        long taken = 0;
+        long sum = 0;
+        var kept = new ArrayList<Version>();
+        for (var version = following(); version != null && taken < most; version = following()) {
+            taken++;
+            sum += KeyValue.listedBytes(version.bytes);
+            if (sum <= keep) {
+                kept.add(version);
+            }
+        }
+        if (sum > keep) {
+            // A compaction says that it is there before it removes anything.
+            if (isGoneFrom(file())) {
+                close();
+                throw new GoneException();
+            }
+            return new Survey(taken, sum, taken < inRange, null);
+        }
+        var whole = new ArrayList<KeyValue>(kept.size());
+        for (var version : kept) {
+            whole.add(read(version));
+        }
+        return new Survey(taken, sum, taken < inRange, whole);
+    }
+
+    private Survey surveyValues(long most, long keep) throws IOException, GoneException {
+        long taken = 0;
+        long sum = 0;
+        var kept = new ArrayList<KeyValue>();
+        var kv = shaped();
+        for (; kv != null && taken < most; kv = shaped()) {
+            taken++;
+            sum += kv.listedBytes();
+            if (sum <= keep) {
+                kept.add(kv);
+            } else if (!kept.isEmpty()) {
+                kept = new ArrayList<>();
+            }
+        }
+        return new Survey(taken, sum, kv != null, sum <= keep ? kept : null);
     }
 
     /// Refused as [View#range] is.
@@ -131,23 +160,23 @@ public final class Listing implements Closeable {
 
     /// Whether the limit has cut something off.
     public boolean more() {
-        return more;
+        return survey.more();
     }
 
     /// Key-values in all.
     public long number() {
-        return number;
+        return survey.number();
     }
 
     /// The sum of [KeyValue#listedBytes] over all that is to come.
     public long bytes() {
-        return bytes;
+        return survey.bytes();
     }
 
     /// All of it, when that comes to no more bytes than were to be kept, else null. Then there is nothing to
     /// be read, and nothing to be closed.
     public @Nullable List<KeyValue> whole() {
-        return whole;
+        return survey.whole();
     }
 
     /// The next ones: as many as it takes to come to a number of bytes, one at least. Empty after the last
@@ -234,21 +263,31 @@ public final class Listing implements Closeable {
         if (inMemory != null) {
             return inMemory;
         }
-        var from = file;
-        if (from == null) {
-            from = store.snapshot();
-            file = from;
-        }
+        var from = file();
         var stored = view.isOf(from) ? from.get(Bucket.KEY, Revision.putKey(version.main, version.sub())) : null;
         if (stored != null) {
             return KeyValue.of(stored);
         }
-        var compacted = !view.isOf(from) || at < store.view().compactRevision();
+        var compacted = isGoneFrom(from);
         close();
         if (compacted) {
             throw new GoneException();
         }
         throw store.missing(version.main, version.sub());
+    }
+
+    private Snapshot file() {
+        var open = file;
+        if (open == null) {
+            open = store.snapshot();
+            file = open;
+        }
+        return open;
+    }
+
+    /// Whether a snapshot that is open by now may lack something of this moment.
+    private boolean isGoneFrom(Snapshot open) {
+        return !view.isOf(open) || at < store.view().compactRevision();
     }
 
     /// Lets go of the file; where a piece is being read, its reader does so. What has not been read is lost.

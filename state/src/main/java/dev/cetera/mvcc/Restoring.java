@@ -60,7 +60,8 @@ final class Restoring {
             return;
         }
         var lease = kv.lease();
-        index.compute(key, old -> Version.put(main, sub, kv.createRevision(), kv.version(), lease != 0, old));
+        var bytes = kv.encoded().length;
+        index.compute(key, old -> Version.put(main, sub, kv.createRevision(), kv.version(), lease != 0, bytes, old));
         if (lease != 0) {
             leased.put(key, lease);
         } else if (!leased.isEmpty()) {

@@ -17,25 +17,35 @@ sealed class Version permits Version.Later {
     /// Sub revision, shifted past the two flags.
     private final int bits;
 
-    private Version(long main, long sub, int flags) {
+    /// Of its key-value as it is stored, so that the length of a list is known without reading it; 0 for a tombstone.
+    final int bytes;
+
+    private Version(long main, long sub, int flags, int bytes) {
         if (sub > Revision.MAX_SUB) {
             throw new IllegalStateException("a transaction with more than " + Revision.MAX_SUB + " changes");
         }
         this.main = main;
         this.bits = (int) sub << 2 | flags;
+        this.bytes = bytes;
     }
 
     /// @param older the newest revision before, null when none is known
     static Version put(
-            long main, long sub, long createRevision, long version, boolean leased, @Nullable Version older) {
+            long main,
+            long sub,
+            long createRevision,
+            long version,
+            boolean leased,
+            int bytes,
+            @Nullable Version older) {
         var flags = leased ? LEASED : 0;
         return older == null && version == 1 && createRevision == main
-                ? new Version(main, sub, flags)
-                : new Later(main, sub, flags, createRevision, version, older);
+                ? new Version(main, sub, flags, bytes)
+                : new Later(main, sub, flags, bytes, createRevision, version, older);
     }
 
     static Version tombstone(long main, long sub, @Nullable Version older) {
-        return new Later(main, sub, TOMBSTONE, 0, 0, older);
+        return new Later(main, sub, TOMBSTONE, 0, 0, 0, older);
     }
 
     final int sub() {
@@ -126,7 +136,7 @@ sealed class Version permits Version.Later {
     private Version on(@Nullable Version newOlder) {
         return isTombstone()
                 ? tombstone(main, sub(), newOlder)
-                : put(main, sub(), createRevision(), version(), isLeased(), newOlder);
+                : put(main, sub(), createRevision(), version(), isLeased(), bytes, newOlder);
     }
 
     /// A revision that is not the only one of its key, or not the first of its life, or a tombstone.
@@ -137,8 +147,9 @@ sealed class Version permits Version.Later {
         private final @Nullable Version jump;
         private final int depth;
 
-        private Later(long main, long sub, int flags, long createRevision, long version, @Nullable Version older) {
-            super(main, sub, flags);
+        private Later(
+                long main, long sub, int flags, int bytes, long createRevision, long version, @Nullable Version older) {
+            super(main, sub, flags, bytes);
             this.createRevision = createRevision;
             this.version = version;
             this.older = older;

@@ -53,7 +53,7 @@ public final class WriteTxn {
         var createRevision = alive == null ? main : alive.createRevision();
         var version = alive == null ? 1 : alive.version() + 1;
         var kv = KeyValue.put(key, createRevision, main, version, value, lease);
-        store.add(key, Version.put(main, sub, createRevision, version, lease != 0, old), kv, kv);
+        store.add(key, Version.put(main, sub, createRevision, version, lease != 0, kv.encoded().length, old), kv, kv);
         events.add(new Event(Event.Type.PUT, kv));
         return old != null && old.isLeased();
     }

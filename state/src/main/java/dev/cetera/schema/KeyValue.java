@@ -70,7 +70,12 @@ public final class KeyValue {
 
     /// Bytes of it in a message that has a list of them, under a field number below 16.
     public int listedBytes() {
-        return bytesSize(encoded);
+        return listedBytes(encoded.length);
+    }
+
+    /// The same of one whose [#encoded] has that length.
+    public static int listedBytes(int length) {
+        return length == 0 ? 0 : 1 + varintSize(length) + length;
     }
 
     /// A copy of the key.
@@ -239,7 +244,7 @@ public final class KeyValue {
     }
 
     private static int bytesSize(byte[] bytes) {
-        return bytes.length == 0 ? 0 : 1 + varintSize(bytes.length) + bytes.length;
+        return listedBytes(bytes.length);
     }
 
     private static int varintFieldSize(long value) {

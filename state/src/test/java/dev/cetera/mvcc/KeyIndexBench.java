@@ -76,7 +76,7 @@ public class KeyIndexBench {
 
     private Version version() {
         revision++;
-        return Version.put(revision, 0, revision, 1, false, null);
+        return Version.put(revision, 0, revision, 1, false, 0, null);
     }
 
     private byte[] randomKey() {

@@ -32,7 +32,7 @@ class KeyIndexTest {
                 } else {
                     var version = random.nextInt(4) == 0
                             ? Version.tombstone(main, 0, old)
-                            : Version.put(main, 0, main, 1, false, old);
+                            : Version.put(main, 0, main, 1, false, 0, old);
                     index.put(key, version);
                     twin.put(key, version);
                 }
@@ -84,7 +84,7 @@ class KeyIndexTest {
         for (var main = 10_000; main < 20_000; main++) {
             index.put(key(main), Version.tombstone(main, 0, null));
         }
-        index.put(key(20_000), Version.put(20_000, 0, 20_000, 1, false, null));
+        index.put(key(20_000), Version.put(20_000, 0, 20_000, 1, false, 0, null));
         var seen = new ArrayList<Version>();
         index.root().walkLive(key(10_000), null, (_, version) -> seen.add(version));
         assertThat(seen.getLast().isTombstone()).isFalse();
@@ -101,13 +101,13 @@ class KeyIndexTest {
             var random = new Random(seed);
             var all = new ArrayList<Version>();
             var main = 1L;
-            var newest = Version.put(main, 0, main, 1, false, null);
+            var newest = Version.put(main, 0, main, 1, false, 0, null);
             all.add(newest);
             for (var i = random.nextInt(200); i >= 0; i--) {
                 main += random.nextInt(3);
                 newest = random.nextInt(5) == 0
                         ? Version.tombstone(main, all.size(), newest)
-                        : Version.put(main, all.size(), main, 1, false, newest);
+                        : Version.put(main, all.size(), main, 1, false, 0, newest);
                 all.add(newest);
             }
             var compacted = random.nextLong(main + 2);
