@@ -84,7 +84,16 @@ final class Leader implements State {
         return peer == null ? 0 : peer.match;
     }
 
-    /// As above, of those that are there without this member.
+    /// How far every member has the log, learners and this one included.
+    long matchOfAll() {
+        long least = writes.durable();
+        for (var peer : peers) {
+            least = Math.min(least, peer.match);
+        }
+        return least;
+    }
+
+    /// As [#match], of those that are there without this member.
     private long matchOfOther(long id) {
         var peer = peer(id);
         return peer == null || !peer.active ? 0 : peer.match;

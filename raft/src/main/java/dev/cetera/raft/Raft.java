@@ -531,6 +531,14 @@ public final class Raft {
         log.compact(log.dispensableBehind(index, keepEntries, keepBytes));
     }
 
+    /// Forgets the applied entries that every member is known to have, but for the last `keepEntries` of them.
+    /// Only a leader knows of any.
+    public void compactReplicated(long keepEntries) {
+        if (state instanceof Leader leader) {
+            log.compact(Math.min(leader.matchOfAll(), log.applied()) - keepEntries);
+        }
+    }
+
     // ---- results ----
 
     /// Whether [#ready] would hold anything. A leader decides here what to send, so ask after a batch of

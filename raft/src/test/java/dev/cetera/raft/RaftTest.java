@@ -173,6 +173,21 @@ final class RaftTest {
     }
 
     @Test
+    void aLeaderForgetsWhatEveryMemberHasAndNothingThatOneLacks() {
+        var conf = new ConfState(List.of(1L), List.of(2L), List.of(), List.of(), false);
+        var raft = raft(new Recovered(new HardState(2, 1, 10), new SnapshotMeta(10, 2, conf), List.of(), 10));
+        raft.campaign();
+        settle(raft);
+        LongStream.range(0, 50).forEach(n -> raft.propose(new byte[10]));
+        settle(raft);
+        raft.compactReplicated(5);
+        assertThat(raft.firstIndex()).isEqualTo(11);
+        assertThat(raft.step(new Message.AppendAccepted(1, 2, 3, 30))).isNull();
+        raft.compactReplicated(5);
+        assertThat(raft.firstIndex()).isEqualTo(26);
+    }
+
+    @Test
     void whatIsHandedOutToApplyIsBoundedInBytes() {
         var raft = leader();
         for (int n = 0; n < 10; n++) {

@@ -11,7 +11,6 @@ final class AfterCommit implements Committer.Effects {
     private final Loops loops;
     private final Link link;
     private final Departures departures;
-    private final LogRetention retention;
     private final Supplier<Wal.SnapshotMark> counted;
     private final Consumer<Throwable> fatal;
 
@@ -21,13 +20,11 @@ final class AfterCommit implements Committer.Effects {
             Loops loops,
             Link link,
             Departures departures,
-            LogRetention retention,
             Supplier<Wal.SnapshotMark> counted,
             Consumer<Throwable> fatal) {
         this.loops = loops;
         this.link = link;
         this.departures = departures;
-        this.retention = retention;
         this.counted = counted;
         this.fatal = fatal;
     }
@@ -41,7 +38,7 @@ final class AfterCommit implements Committer.Effects {
     @Override
     public void snapshotted(Wal.SnapshotMark mark) {
         loops.wal(new WalWriter.Task.Snapshotted(mark));
-        loops.raft(new RaftLoop.Input.Compact(mark.index(), retention));
+        loops.raft(new RaftLoop.Input.Compact(mark.index()));
     }
 
     @Override

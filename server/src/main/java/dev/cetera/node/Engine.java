@@ -177,6 +177,7 @@ public final class Engine implements Inbound {
                 new AfterRaft(loops, link, time, proposer, timeouts, transfers, departures, meters),
                 arrivals,
                 reads,
+                new LogRetention(around.logLimits(), departures, time),
                 ids,
                 time,
                 config,
@@ -200,7 +201,6 @@ public final class Engine implements Inbound {
     }
 
     private Committer committer(Boot.Booted booted, Surroundings around, AfterWal afterWal) {
-        var retention = new LogRetention(around.logLimits(), departures, time);
         return new Committer(
                 machine.backend(),
                 booted.snapshots(),
@@ -210,7 +210,7 @@ public final class Engine implements Inbound {
                 around.sizes().compactingNanos(),
                 time,
                 meters,
-                new AfterCommit(loops, link, departures, retention, afterWal::newestSnapshot, this::fail),
+                new AfterCommit(loops, link, departures, afterWal::newestSnapshot, this::fail),
                 around.continueSoon());
     }
 

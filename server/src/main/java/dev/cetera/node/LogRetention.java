@@ -4,9 +4,9 @@ import dev.cetera.logs.Log;
 import dev.cetera.raft.Raft;
 
 /// How much of raft's log stays in memory behind a snapshot, for members that lag a little: by number, as in
-/// etcd, and by bytes, as values may be large.
+/// etcd, and by bytes, as values may be large. A leader need not wait for a snapshot while nobody lags.
 ///
-/// Shared: [#cut] is the raft loop's, all else is constant.
+/// Confined to the "raft" loop.
 final class LogRetention {
     private static final Log LOG = Log.of("etcdserver");
 
@@ -20,15 +20,19 @@ final class LogRetention {
         this.time = time;
     }
 
+    /// Lets go of what no member will ask for, before the collector takes it for something that stays.
+    void trim(Raft raft) {
+        raft.compactReplicated(limits.catchUpEntries());
+    }
+
     /// Lets go of what a snapshot at `index` makes dispensable.
     void cut(Raft raft, long index) {
         if (departures.holdTheLog(time.nanos()) && raft.logBytes() < limits.mostHeldBytes()) {
             LOG.info("skip compaction since there is an inflight snapshot");
             return;
         }
-        long before = raft.firstIndex();
         raft.compactBehind(index, limits.catchUpEntries(), limits.catchUpBytes());
-        if (raft.firstIndex() != before) {
+        if (raft.firstIndex() > 1) {
             LOG.info("compacted raft log at " + (raft.firstIndex() - 1));
         }
     }

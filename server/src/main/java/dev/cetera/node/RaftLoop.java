@@ -71,7 +71,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         record ReadRound() implements Input {}
 
         /// A snapshot covers the log up to here.
-        record Compact(long index, LogRetention retention) implements Input {}
+        record Compact(long index) implements Input {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -100,6 +100,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final Effects effects;
     private final Arrivals arrivals;
     private final Reads reads;
+    private final LogRetention retention;
     private final RequestIds ids;
     private final Time time;
 
@@ -133,6 +134,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             Effects effects,
             Arrivals arrivals,
             Reads reads,
+            LogRetention retention,
             RequestIds ids,
             Time time,
             MemberConfig config,
@@ -141,6 +143,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.effects = effects;
         this.arrivals = arrivals;
         this.reads = reads;
+        this.retention = retention;
         this.ids = ids;
         this.time = time;
         this.fastForward = config.fastForwardElection();
@@ -189,6 +192,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         for (var input : batch) {
             step(input);
         }
+        retention.trim(raft);
         if (fastForward && aloneWithoutLeader(raft.status())) {
             if (!toldAlone) {
                 toldAlone = true;
@@ -238,7 +242,7 @@ final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.ConfChanged(var change) -> raft.confChanged(change);
             case Input.ReadRound() -> {}
             case Input.Reconfigured(var change) -> raft.confChanged(change);
-            case Input.Compact(long index, var retention) -> retention.cut(raft, index);
+            case Input.Compact(long index) -> retention.cut(raft, index);
         }
     }
 

@@ -86,6 +86,9 @@ public final class WatchTurns {
     /// enough otherwise.
     private volatile boolean watched;
 
+    /// [Hub#needed] as of the last turn. Where it is too high by now, watchers read from the store.
+    private volatile long needed;
+
     // ---- whoever turns it only ----
     private final Hub hub;
     private final WatchHeaders headers;
@@ -130,7 +133,10 @@ public final class WatchTurns {
         if (!changes.events().isEmpty()) {
             ring.append(changes);
             if (watched) {
+                ring.trim(needed);
                 wake.run();
+            } else {
+                ring.trim(changes.revision());
             }
         }
     }
@@ -222,6 +228,7 @@ public final class WatchTurns {
         long newest = hub.newest();
         judgeAgainIfNeedBe();
         worked |= hub.dispatch(newest, room());
+        needed = hub.needed();
         worked |= sendOutPages();
         long now = time.nanos();
         if (now - nextTickNanos >= 0) {

@@ -78,6 +78,17 @@ public final class EventRing {
         newest = revision;
     }
 
+    /// Lets go of what is older than anybody needs, but for a sixteenth of the ring's size: a watch often begins a
+    /// little in the past. For the appending thread.
+    ///
+    /// @param needed the first revision that is
+    public void trim(long needed) {
+        long first = Math.min(needed - 1 - (mask >> 4), newest);
+        while (oldest < first) {
+            dropOldest();
+        }
+    }
+
     /// Starts afresh behind `revision`, when the store's content has been replaced as a whole.
     public void restart(long revision) {
         while (oldest <= newest) {

@@ -574,6 +574,11 @@ public final class Hub {
         return dispatched;
     }
 
+    /// The first revision of the ring that may still be asked for; 0 while anybody is behind.
+    public long needed() {
+        return counters.slowWatchers() > 0 ? 0 : dispatched + 1;
+    }
+
     /// With how many ranges each change is compared. Watchers who are to be sent the same share one, so there are
     /// never more of them than watchers.
     public int ranges() {

@@ -29,6 +29,22 @@ class EventRingTest {
     }
 
     @Test
+    void itLetsGoOfWhatNobodyNeedsButALittle() {
+        var ring = new EventRing(64, 1 << 20, 1);
+        for (long revision = 2; revision <= 40; revision++) {
+            ring.append(changes(revision, 10));
+        }
+        ring.trim(0);
+        assertThat(ring.get(2)).isNotNull();
+        ring.trim(30);
+        assertThat(ring.get(25)).isNull();
+        assertThat(ring.get(26)).isNotNull();
+        ring.trim(1000);
+        assertThat(ring.get(39)).isNull();
+        assertThat(ring.get(40)).isNotNull();
+    }
+
+    @Test
     void itHoldsNoMoreBytesThanAllowedButAlwaysTheNewest() {
         var ring = new EventRing(16, 3000, 1);
         for (long revision = 2; revision <= 9; revision++) {

@@ -235,6 +235,10 @@ final class Verdict {
         if (!host.hasLed() && inMemory - habits.logLimits().catchUpEntries() > most) {
             return host + " has " + inMemory + " entries in memory, and a snapshot that stands for most of them";
         }
+        if (host.engine().status().leader() == host.engine().memberId()
+                && inMemory > habits.logLimits().catchUpEntries()) {
+            return host + " leads, and has " + inMemory + " entries in memory that all members have";
+        }
         var files = host.disk().list(Host.SNAPSHOTS);
         if (files.stream().anyMatch(name -> name.startsWith("tmp") || name.startsWith("db.tmp"))) {
             return host + " keeps what was never finished: " + files;
