@@ -111,7 +111,7 @@ public final class DualPort implements AutoCloseable {
     /// @param grpc       those that turned out to be gRPC
     /// @param limit      bounds their number
     /// @param handshakes runs what TLS has to compute
-    /// @param answered   counts the bytes of what gRPC answers without gRPC knowing of them
+    /// @param served     what is needed to answer calls past gRPC
     /// @param unsent     bytes of answers that gRPC holds for their clients
     record Lines(
             Gate heard,
@@ -123,8 +123,20 @@ public final class DualPort implements AutoCloseable {
             ChannelGroup grpc,
             ConnectionLimit limit,
             Executor handshakes,
-            LongConsumer answered,
+            Served served,
             AtomicLong unsent) {}
+
+    /// What a port serves by gRPC, for those who do it without gRPC knowing.
+    ///
+    /// @param received counts the bytes of requests
+    /// @param answered counts the bytes of answers
+    record Served(HandlerRegistry services, LongConsumer received, LongConsumer answered) {
+        static final Served NOTHING = uncounted(new LateServices());
+
+        private static Served uncounted(HandlerRegistry services) {
+            return new Served(services, _ -> {}, _ -> {});
+        }
+    }
 
     private DualPort(
             List<Address> addresses,
@@ -169,7 +181,7 @@ public final class DualPort implements AutoCloseable {
                 connections(),
                 transport.limit(),
                 transport.handshakes(),
-                metrics.server.clientSentBytes::add,
+                new Served(services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
                 transport.unsent());
         var bytes = new Bytes(metrics);
         var servers = listen(
@@ -208,7 +220,7 @@ public final class DualPort implements AutoCloseable {
                 connections(),
                 transport.membersLimit(),
                 transport.membersHandshakes(),
-                _ -> {},
+                Served.uncounted(services),
                 transport.unsent());
         var servers = listen(
                 addresses,

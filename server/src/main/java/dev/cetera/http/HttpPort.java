@@ -37,7 +37,7 @@ public final class HttpPort implements AutoCloseable {
                 DualPort.connections(),
                 transport.limit(),
                 transport.handshakes(),
-                _ -> {},
+                DualPort.Served.NOTHING,
                 transport.unsent());
         try {
             SocketFiles.prepare(bound);

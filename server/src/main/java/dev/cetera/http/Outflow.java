@@ -54,7 +54,7 @@ final class Outflow implements Wire {
     private final GrpcHttp2ConnectionHandler connection;
     private final PortTimes times;
     private final LongConsumer counter;
-    private final Cut cut;
+    private final Calls calls;
     private final Backlog backlog;
     /// The one that has had its turn last at the end.
     private final Map<Integer, Flow> flows = new LinkedHashMap<>();
@@ -74,18 +74,21 @@ final class Outflow implements Wire {
     private boolean listening;
     private boolean flushing;
 
-    /// Tells gRPC that a call is over.
-    @FunctionalInterface
-    interface Cut {
+    /// Who has the calls that are answered here.
+    interface Calls {
+        /// A message is about to be sent piece by piece: headers that are held back for it must leave.
+        void beginAnswer(int stream);
+
+        /// Tells gRPC that a call is over.
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
-    Outflow(GrpcHttp2ConnectionHandler connection, DualPort.Lines lines, Cut cut) {
+    Outflow(GrpcHttp2ConnectionHandler connection, DualPort.Lines lines, Calls calls) {
         this.connection = connection;
         this.times = lines.times();
-        this.counter = lines.answered();
+        this.counter = lines.served().answered();
         this.backlog = new Backlog(lines.unsent());
-        this.cut = cut;
+        this.calls = calls;
     }
 
     /// A call begins, until [#begun].
@@ -142,6 +145,7 @@ final class Outflow implements Wire {
         here.executor().execute(() -> {
             listen();
             counter.accept(size);
+            calls.beginAnswer(stream);
             var flow = new Flow(here, stream, size, source);
             flows.put(stream, flow);
             flow.begin();
@@ -268,7 +272,7 @@ final class Outflow implements Wire {
     /// Ends a stream, whatever of it is under way.
     private void reset(ChannelHandlerContext here, int stream, Http2Error why) {
         try {
-            cut.forget(here, stream);
+            calls.forget(here, stream);
         } catch (Http2Exception broken) {
             connection.onError(here, true, broken);
         }

@@ -1,9 +1,6 @@
 package dev.cetera.http;
 
-import dev.cetera.rpc.Outlet;
 import dev.cetera.tls.ServerTls.Speech;
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -116,26 +113,14 @@ final class Sniffer extends ByteToMessageDecoder {
             return; // the connection ended while it waited
         }
         lines.grpc().add(ctx.channel());
-        var streams = new Streams(grpc, lines, session, grpc.decoder().frameListener());
+        var streams = new Streams(ctx.channel(), grpc, lines, session);
         grpc.decoder().frameListener(streams);
         streams.await(ctx);
         ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
         ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(
-                InternalProtocolNegotiationEvent.getDefault(), attributes(ctx, streams.outflow())));
+                InternalProtocolNegotiationEvent.getDefault(), streams.attributes()));
         Resets.takeOver(grpc);
         ctx.pipeline().remove(this); // hands on what it has read
-    }
-
-    /// What calls can know of their connection.
-    private Attributes attributes(ChannelHandlerContext ctx, Outlet outlet) {
-        var attributes = Attributes.newBuilder()
-                .set(Outlet.KEY, outlet)
-                .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
-                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress());
-        if (session != null) {
-            attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);
-        }
-        return attributes.build();
     }
 
     private void becomeHttp(ChannelHandlerContext ctx) {

@@ -3,6 +3,7 @@
 /// carries HTTP alone. Where TLS is served, [Entrance] and [Admission] stand before them, and [Streams] and
 /// [PageStream] serve pages over HTTP/2 as well; [Resets] has a request that HTTP/2 forbids end alone. [Outflow]
 /// sends long answers and the events of watches past gRPC, and [Backlog] has calls wait whose client doesn't read.
+/// The calls that come all the time go past gRPC altogether ([DirectCalls], [DirectAnswers]).
 /// [Pages] says what is served there, by [CleanPaths], and [PeerPages] what other members read.
 ///
 /// Ports for clients and members are bound before the member starts, so that an address in use is found before

@@ -23,11 +23,6 @@ import java.util.concurrent.atomic.LongAdder;
 /// is none. Watches and renewals of leases bear a short election, however, and end by themselves after a long one:
 /// etcd's client takes that refusal for the end of all that it watches. Shared.
 final class Counted<Q, A> implements ServerCallHandler<Q, A> {
-    private static final Metadata.Key<String> HAS_LEADER =
-            Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> CLIENT_VERSION =
-            Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
-
     /// gRPC for Go tells a text with every end, though an empty one, and some clients know the end by it.
     private static final Status OK = Status.OK.withDescription("");
 
@@ -83,7 +78,7 @@ final class Counted<Q, A> implements ServerCallHandler<Q, A> {
 
     /// Whether a client wants no answer of a member that knows no leader.
     static boolean needsLeader(Metadata headers) {
-        return "true".equals(headers.get(HAS_LEADER));
+        return "true".equals(headers.get(Heeded.HAS_LEADER));
     }
 
     /// Counts the messages that are sent on a call, but for those that are sent by it.
@@ -95,7 +90,7 @@ final class Counted<Q, A> implements ServerCallHandler<Q, A> {
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         counters.started.increment();
-        metrics.request(type, headers.get(CLIENT_VERSION));
+        metrics.request(type, headers.get(Heeded.CLIENT_VERSION));
         var counting = new CountingCall<>(call, counters, type == MethodType.UNARY, inFlight);
         if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && needsLeader(headers)) {
             counting.close(Refusal.NO_LEADER.status(), new Metadata());

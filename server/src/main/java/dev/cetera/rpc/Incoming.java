@@ -66,7 +66,10 @@ final class Incoming {
     static byte[] read(InputStream in, int limit) throws StatusException {
         try {
             int size = in.available(); // gRPC has all of it, and none is compressed
-            return size > limit ? tooLarge(size, limit) : in.readNBytes(size);
+            if (size > limit) {
+                return tooLarge(size, limit);
+            }
+            return in instanceof WholeMessage whole ? whole.all() : in.readNBytes(size);
         } catch (IOException broken) {
             throw Status.INTERNAL
                     .withDescription("grpc: " + broken.getMessage())

@@ -5,14 +5,12 @@ import io.grpc.Attributes;
 import io.grpc.ClientCall;
 import io.grpc.Drainable;
 import io.grpc.HandlerRegistry;
-import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -154,7 +152,7 @@ final class LocalCall<Q, A> extends ClientCall<Q, A> {
     private void deliver() {
         while (wanted > 0 && !answers.isEmpty()) {
             wanted--;
-            listener.onMessage(method.parseResponse(new Bytes(answers.remove())));
+            listener.onMessage(method.parseResponse(new WholeMessage(answers.remove())));
         }
         if (wanted > 0 && pieces != null && !making) {
             making = true;
@@ -263,20 +261,6 @@ final class LocalCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /// A message, with all of its bytes at hand.
-    static final class Bytes extends ByteArrayInputStream implements KnownLength {
-        private final byte[] all;
-
-        Bytes(byte[] all) {
-            super(all);
-            this.all = all;
-        }
-
-        byte[] all() {
-            return all;
-        }
-    }
-
     /// What the service has of the call.
     ///
     /// @param <R> the request as the service takes it
@@ -325,7 +309,7 @@ final class LocalCall<Q, A> extends ClientCall<Q, A> {
         private void feed() {
             while (!over && asked > 0 && !requests.isEmpty()) {
                 asked--;
-                target.onMessage(own.parseRequest(new Bytes(requests.remove())));
+                target.onMessage(own.parseRequest(new WholeMessage(requests.remove())));
                 if (waiting.decrementAndGet() == 0) {
                     toCaller.execute(() -> listener.onReady());
                 }

@@ -22,12 +22,12 @@ public final class LocalCalls {
     public static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {
-            return new LocalCall.Bytes(value);
+            return new WholeMessage(value);
         }
 
         @Override
         public byte[] parse(InputStream stream) {
-            if (stream instanceof LocalCall.Bytes bytes) {
+            if (stream instanceof WholeMessage bytes) {
                 return bytes.all();
             }
             throw new IllegalStateException("only for calls within the member");

@@ -18,19 +18,12 @@ import org.jspecify.annotations.Nullable;
 record Proof(@Nullable String token, @Nullable String name) {
     static final Proof NOTHING = new Proof(null, null);
 
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-    /// A gateway's mark: what comes with it is known by the gateway's certificate, which is nobody's.
-    private static final Metadata.Key<String> GATEWAY =
-            Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
-
     private static final Log LOG = Log.of("auth");
 
     static Proof of(ServerCall<?, ?> call, Metadata headers, Services.Certificates certificates) {
-        var token = first(headers, TOKEN);
+        var token = first(headers, Heeded.TOKEN);
         if (token == null) {
-            token = first(headers, AUTHORIZATION);
+            token = first(headers, Heeded.AUTHORIZATION);
         }
         if (token != null) {
             return new Proof(token, null);
@@ -40,7 +33,7 @@ record Proof(@Nullable String token, @Nullable String name) {
         }
         var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         var name = session == null ? null : commonName(session);
-        if (name != null && headers.containsKey(GATEWAY)) {
+        if (name != null && headers.containsKey(Heeded.GATEWAY)) {
             LOG.warning("ignoring common name in gRPC-gateway proxy request " + name);
             name = null;
         }

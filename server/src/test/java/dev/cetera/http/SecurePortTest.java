@@ -526,7 +526,7 @@ class SecurePortTest {
                 DualPort.connections(),
                 new ConnectionLimit(1),
                 waiting::add,
-                _ -> {},
+                DualPort.Served.NOTHING,
                 new AtomicLong());
         var guard = new Guard(ServerTls.open(demanding(), List.of(), ServerTls.Rules.NONE), Guard.Clear.REFUSED);
         var connection = new EmbeddedChannel(
