@@ -16,10 +16,13 @@ jvm_options() {
       jvm+=(
         # A small server machine would silently get the serial collector, whose full collections stop a member for seconds.
         -XX:+UseG1GC
-        # The collector may have a third of the processor time before it takes more memory for itself (much less while the
-        # heap is small), keeps little of what is free, and pauses for shorter than it would: half the memory under load, at
-        # the same number of puts.
-        -XX:MaxGCPauseMillis=50 -XX:GCTimeRatio=2 -XX:MinHeapFreeRatio=15 -XX:MaxHeapFreeRatio=40
+        # The heap follows what lives in it, two to three times as large, as Go's does. Left to itself the collector takes more
+        # whenever its pauses are some percent of the time, which on a busy machine they always are: twice the memory for the
+        # same processor time. Old objects are looked through when they fill the heap to where young ones would get too little.
+        -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0 -XX:MinHeapFreeRatio=50 -XX:MaxHeapFreeRatio=65
+        -XX:InitiatingHeapOccupancyPercent=60
+        # Shorter pauses than it would make.
+        -XX:MaxGCPauseMillis=50
         # It begins with little, not with a share of the machine, and takes and gives back in small steps: by the default, 4 MiB
         # on a machine of 24 GiB, a member took half as much memory again for the same puts. A value of 1 MB is also
         # never copied then. The least size stands there because an -Xms of JAVA_TOOL_OPTIONS would set it above the first one,
@@ -28,6 +31,8 @@ jvm_options() {
         # What a load has left behind is given back a minute after it, too. A member that has nothing to do spends a
         # thousandth of a processor on looking.
         -XX:G1PeriodicGCInterval=60000
+        # So is what the compilers have needed, which the C library would keep.
+        -XX:TrimNativeHeapInterval=10000
         # Smaller objects: the key index is millions of them.
         -XX:+UseCompactObjectHeaders
         # Half a member is worse than none: the other members take over from one that has ended.
@@ -67,6 +72,18 @@ jvm_options() {
   esac
 }
 
+# All options of the JVM that the user has given, wherever.
+users_options="${CETERA_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+
+# Adds to `jvm` a least size of a member's heap, unless the user has said how large it is to be. In less, a load that comes
+# to a nearly empty member has it collect all the time. What is not used of it takes no memory.
+least_heap() {
+  case $users_options in
+    *-Xm[sx]* | *HeapSize=* | *RAM*) ;;
+    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m) ;;
+  esac
+}
+
 # Sets `class_path` of module $1: its jar, then the others in one order, whatever the locale; the cache depends on it.
 class_path() {
   local LC_ALL=C jars
@@ -102,7 +119,7 @@ rehearsed() {
 use_cache() {
   local cache=$root/$1/target/cetera-$1.aot
   # The JVM doesn't take a cache beside an archive of another kind.
-  case "${CETERA_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+  case $users_options in
     *-Xshare* | *-XX:SharedArchiveFile* | *-XX:AOT*) return 0 ;;
   esac
   cache_for
