@@ -114,8 +114,10 @@ class ImportsTest {
                             "node.Answer",
                             "node.Node",
                             "node.Round",
+                            "rpc.Heeded",
                             "rpc.Outlet",
                             "rpc.RpcLimits",
+                            "rpc.WholeMessage",
                             "rpc.Wire",
                             "tls")),
             entry(

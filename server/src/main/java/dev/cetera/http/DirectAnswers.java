@@ -14,7 +14,6 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
-import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -69,8 +68,14 @@ final class DirectAnswers extends ChannelInboundHandlerAdapter {
 
     /// Sends the headers of an answer whose message others send.
     void begin(int stream) {
-        write(stream, DirectHeaders.BEGINNING, false);
+        write(stream, AnswerHeaders.BEGINNING, false);
         connection.flush(ctx);
+    }
+
+    /// Ends a stream whose service has failed.
+    void fail(int stream, RuntimeException broken) {
+        var why = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "a service has failed");
+        connection.onError(ctx, false, why);
     }
 
     void reset(int stream, Http2Error why) {
@@ -99,6 +104,17 @@ final class DirectAnswers extends ChannelInboundHandlerAdapter {
         }
         var calls = ready;
         ready = new ArrayList<>();
+        try {
+            write(calls);
+        } catch (Http2Exception | RuntimeException | OutOfMemoryError broken) {
+            // Who was not answered would wait for ever, and the client's table may not be ours any more.
+            calls.forEach(DirectCall::dropData);
+            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "answers can't be written");
+            connection.onError(ctx, true, why);
+        }
+    }
+
+    private void write(List<DirectCall<?, ?>> calls) throws Http2Exception {
         var flow = connection.encoder().flowController();
         int window = ctx.channel().isWritable()
                 ? flow.windowSize(connection.connection().connectionStream())
@@ -130,15 +146,15 @@ final class DirectAnswers extends ChannelInboundHandlerAdapter {
     }
 
     /// @param bytes of their data
-    private void frame(List<DirectCall<?, ?>> calls, int bytes) {
+    private void frame(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
         var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMES_BYTES);
         try {
             var data = new ByteBufOutputStream(frames);
             for (var call : calls) {
-                headers(frames, call.stream, DirectHeaders.BEGINNING, Http2Flags.END_HEADERS);
+                headers(frames, call.stream, AnswerHeaders.BEGINNING, Http2Flags.END_HEADERS);
                 frameHeader(frames, call.dataBytes(), Http2FrameTypes.DATA, 0, call.stream);
                 call.writeData(data);
-                headers(frames, call.stream, DirectHeaders.GOOD_END, Http2Flags.END_HEADERS | Http2Flags.END_STREAM);
+                headers(frames, call.stream, AnswerHeaders.GOOD_END, Http2Flags.END_HEADERS | Http2Flags.END_STREAM);
                 call.answered();
             }
             counter.accept(bytes - (long) calls.size() * Frames.PREFIX_BYTES);
@@ -148,10 +164,6 @@ final class DirectAnswers extends ChannelInboundHandlerAdapter {
                     .flowController()
                     .incrementWindowSize(connection.connection().connectionStream(), -bytes);
             written.addListener(_ -> close(calls, written));
-        } catch (Http2Exception | RuntimeException broken) {
-            // The client's table is not ours any more.
-            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "answers can't be written");
-            connection.onError(ctx, true, why);
         } finally {
             frames.release();
         }
@@ -179,23 +191,21 @@ final class DirectAnswers extends ChannelInboundHandlerAdapter {
     }
 
     private void encode(DirectCall<?, ?> call) {
-        var data = call.takeData();
-        Http2Stream stream = connection.connection().stream(call.stream);
+        var stream = connection.connection().stream(call.stream);
         if (stream == null || stream.isResetSent()) {
-            if (data != null) {
-                data.release();
-            }
+            call.dropData();
             return;
         }
+        var data = call.takeData();
         nextInSight = false;
         call.answered();
         if (data != null) {
             counter.accept(data.readableBytes() - Frames.PREFIX_BYTES);
-            write(call.stream, DirectHeaders.BEGINNING, false);
+            write(call.stream, AnswerHeaders.BEGINNING, false);
             var _ = connection.encoder().writeData(ctx, call.stream, data, 0, false, ctx.newPromise());
         }
         var status = call.status();
-        write(call.stream, stream.isHeadersSent() ? DirectHeaders.end(status) : DirectHeaders.only(status), true);
+        write(call.stream, stream.isHeadersSent() ? AnswerHeaders.end(status) : AnswerHeaders.only(status), true);
     }
 
     /// What goes wrong with it ends the stream or the connection, which Netty sees to.

@@ -12,7 +12,6 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
-import io.netty.handler.codec.http2.Http2Headers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -42,7 +41,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     // ---- the event loop's ----
     /// Until the service has the call.
-    private @Nullable Http2Headers headers;
+    private @Nullable RequestHeaders headers;
     /// Until the service has it.
     private byte @Nullable [] request;
 
@@ -58,35 +57,33 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     private @Nullable Status status;
 
-    /// @param timeoutNanos from now, or [DirectHeaders#NO_TIMEOUT]
-    DirectCall(
-            DirectCalls calls,
-            int stream,
-            ServerMethodDefinition<Q, A> method,
-            Http2Headers headers,
-            long timeoutNanos) {
+    DirectCall(DirectCalls calls, int stream, ServerMethodDefinition<Q, A> method, RequestHeaders headers) {
         this.calls = calls;
         this.stream = stream;
         this.method = method;
         this.headers = headers;
-        this.isTimed = timeoutNanos != DirectHeaders.NO_TIMEOUT;
-        this.deadlineNanos = isTimed ? System.nanoTime() + timeoutNanos : 0;
+        this.isTimed = headers.timeoutNanos() != RequestHeaders.NO_TIMEOUT;
+        this.deadlineNanos = isTimed ? System.nanoTime() + headers.timeoutNanos() : 0;
     }
 
     // ---- the connection's side ----
 
     /// Null from when the service has the call.
     @Nullable
-    Http2Headers headers() {
+    RequestHeaders headers() {
         return headers;
     }
 
     /// Gives the service the call, and the request when it asks for it.
     void start(byte[] whole) {
-        var metadata = DirectHeaders.metadata(Objects.requireNonNull(headers));
+        var metadata = Objects.requireNonNull(headers).metadata();
         headers = null;
         request = whole;
-        listener = method.getServerCallHandler().startCall(this, metadata);
+        try {
+            listener = method.getServerCallHandler().startCall(this, metadata);
+        } catch (RuntimeException broken) {
+            calls.failed(stream, broken);
+        }
         deliver();
     }
 
@@ -95,8 +92,12 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         var service = listener;
         if (wanted && whole != null && service != null) {
             request = null;
-            service.onMessage(method.getMethodDescriptor().parseRequest(new WholeMessage(whole)));
-            service.onHalfClose();
+            try {
+                service.onMessage(method.getMethodDescriptor().parseRequest(new WholeMessage(whole)));
+                service.onHalfClose();
+            } catch (RuntimeException broken) {
+                calls.failed(stream, broken);
+            }
         }
     }
 
@@ -139,12 +140,25 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         return data;
     }
 
+    /// The message will not be sent.
+    void dropData() {
+        message = null;
+        var data = takeData();
+        if (data != null) {
+            data.release();
+        }
+    }
+
+    boolean isAnswered() {
+        return answered;
+    }
+
     /// All of the answer is given to the connection.
     void answered() {
         answered = true;
     }
 
-    /// Its stream is closed.
+    /// Its stream is closed, or about to be.
     void ended() {
         var service = listener;
         request = null;

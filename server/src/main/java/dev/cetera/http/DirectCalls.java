@@ -6,7 +6,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
-import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
@@ -56,17 +55,13 @@ final class DirectCalls {
     }
 
     /// Takes a new stream if it may be such a call.
-    boolean take(int stream, Http2Headers headers) {
-        var name = DirectHeaders.method(headers);
-        var method = name == null ? null : served.services().lookupMethod(name);
-        if (method == null) {
+    boolean take(int stream, Http2Headers request) {
+        var headers = RequestHeaders.of(request);
+        var method = headers == null ? null : served.services().lookupMethod(headers.method());
+        if (headers == null || method == null) {
             return false;
         }
-        long timeoutNanos = DirectHeaders.timeoutNanos(headers);
-        if (timeoutNanos == DirectHeaders.ODD_TIMEOUT) {
-            return false;
-        }
-        var call = new DirectCall<>(this, stream, method, headers, timeoutNanos);
+        var call = new DirectCall<>(this, stream, method, headers);
         calls.put(stream, call);
         if (call.isTimed) {
             lookBy(call.deadlineNanos);
@@ -75,7 +70,7 @@ final class DirectCalls {
     }
 
     /// Serves a call that was taken, if the last frame of its stream is one whole message.
-    boolean serve(int stream, ByteBuf last) throws Http2Exception {
+    boolean serve(int stream, ByteBuf last) {
         var call = calls.get(stream);
         int at = last.readerIndex();
         int length = last.readableBytes() - Frames.PREFIX_BYTES;
@@ -86,13 +81,8 @@ final class DirectCalls {
         last.getBytes(at + Frames.PREFIX_BYTES, request);
         served.received().accept(length);
         outflow.begin(ctx, stream);
-        try {
-            call.start(request);
-        } catch (RuntimeException broken) {
-            throw Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "a service has failed");
-        } finally {
-            outflow.begun();
-        }
+        call.start(request);
+        outflow.begun();
         return true;
     }
 
@@ -100,7 +90,9 @@ final class DirectCalls {
     @Nullable
     Http2Headers giveUp(int stream) {
         var call = calls.get(stream);
-        return call == null ? null : Objects.requireNonNull(calls.remove(stream).headers());
+        return call == null
+                ? null
+                : Objects.requireNonNull(calls.remove(stream).headers()).again();
     }
 
     /// A message is about to be sent on a stream piece by piece.
@@ -115,12 +107,17 @@ final class DirectCalls {
         answers.nextInSight();
     }
 
-    /// A stream is closed, by whomever.
+    /// A stream is closed, by whomever, or about to be.
     void ended(int stream) {
         var call = calls.remove(stream);
         if (call != null) {
             call.ended();
         }
+    }
+
+    /// Its service has thrown something.
+    void failed(int stream, RuntimeException broken) {
+        answers.fail(stream, broken);
     }
 
     private void lookBy(long nanos) {
@@ -144,10 +141,11 @@ final class DirectCalls {
         look = null;
         long now = System.nanoTime();
         for (var call : List.copyOf(calls.values())) {
-            if (!call.isTimed || !calls.containsKey(call.stream)) {
+            if (!call.isTimed || call.isAnswered() || !calls.containsKey(call.stream)) {
                 continue;
             }
             if (now - call.deadlineNanos >= 0) {
+                ended(call.stream); // at once: a client that doesn't read is told only when it does
                 answers.reset(call.stream, Http2Error.CANCEL);
             } else {
                 lookBy(call.deadlineNanos);

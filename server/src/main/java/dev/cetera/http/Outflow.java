@@ -79,7 +79,7 @@ final class Outflow implements Wire {
         /// A message is about to be sent piece by piece: headers that are held back for it must leave.
         void beginAnswer(int stream);
 
-        /// Tells gRPC that a call is over.
+        /// Tells its service that a call is over.
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
@@ -387,7 +387,7 @@ final class Outflow implements Wire {
                 return;
             }
             var stream = connection.connection().stream(id);
-            if (stream == null) {
+            if (stream == null || stream.isResetSent()) {
                 ended(id);
             } else if (!stream.isHeadersSent()) {
                 here.executor().execute(this::goOn); // gRPC has them under way

@@ -211,6 +211,9 @@ final class Streams extends Http2FrameListenerDecorator implements Outflow.Calls
     /// As if its client had said so.
     @Override
     public void forget(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
+        if (direct != null) {
+            direct.ended(streamId);
+        }
         super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
     }
 }

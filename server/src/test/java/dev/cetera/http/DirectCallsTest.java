@@ -17,6 +17,7 @@ import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.http.FrameClient.Frame;
+import dev.cetera.testkit.Seeds;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Error;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,7 +81,7 @@ final class DirectCallsTest {
 
     private List<Frame> put(int stream) throws Exception {
         client.call(stream, calling("KV/Put"), PUT);
-        return client.untilEnded(1);
+        return client.answer(stream);
     }
 
     private void awaitAllEnded() {
@@ -120,15 +122,31 @@ final class DirectCallsTest {
         client.headers(1, calling("KV/Put"), 0);
         client.frame(DATA, 0, 1, Arrays.copyOf(data, 100));
         client.frame(DATA, END_STREAM, 1, Arrays.copyOfRange(data, 100, data.length));
-        var cut = client.untilEnded(1);
+        var cut = client.answer(1);
         client.headers(3, calling("KV/Put"), 0);
         client.frame(DATA, 0, 3, data);
         client.frame(DATA, END_STREAM, 3, new byte[0]);
-        var endedLater = client.untilEnded(1);
+        var endedLater = client.answer(3);
         assertThat(List.of(cut, endedLater))
                 .allMatch(DirectCallsTest::isFromGrpc)
                 .allMatch(answer -> status(answer).equals("0"));
         assertThat(server.node.seen).containsExactly(PUT, PUT);
+    }
+
+    @Test
+    void grpcIsToldWhatCountsOfTheHeaders() throws Exception {
+        server.node.leader = false;
+        client.headers(1, calling("KV/Put").add("hasleader", "true"), 0);
+        client.frame(DATA, 0, 1, new byte[1]);
+        assertThat(status(client.untilEnded(1))).isEqualTo("14");
+    }
+
+    @Test
+    void grpcIsToldTheDeadline() throws Exception {
+        client.headers(1, calling("KV/Put").add("grpc-timeout", "300m"), 0);
+        client.frame(DATA, 0, 1, new byte[1]);
+        assertThat(client.untilEnded(1)).extracting(Frame::type).containsExactly(RST_STREAM);
+        awaitAllEnded();
     }
 
     /// What is left of a message may look like a whole one.
@@ -153,14 +171,14 @@ final class DirectCallsTest {
                 END_STREAM,
                 1,
                 ByteBuffer.allocate(2 * data.length).put(data).put(data).array());
-        assertThat(status(client.untilEnded(1))).isNotEqualTo("0");
+        assertThat(status(client.answer(1))).isNotEqualTo("0");
         client.headers(3, calling("KV/Put"), END_STREAM);
-        assertThat(status(client.untilEnded(1))).isEqualTo("13");
+        assertThat(status(client.answer(3))).isEqualTo("13");
         client.headers(5, calling("KV/Put"), 0);
         client.headers(5, new DefaultHttp2Headers(), END_STREAM);
-        assertThat(status(client.untilEnded(1))).isNotEqualTo("0");
+        assertThat(status(client.answer(5))).isNotEqualTo("0");
         client.call(7, calling("KV/Put").method("GET"), PUT);
-        assertThat(client.untilEnded(1).getFirst().headers().status()).hasToString("405");
+        assertThat(client.answer(7).getFirst().headers().status()).hasToString("405");
         assertThat(server.node.seen).isEmpty();
     }
 
@@ -244,7 +262,7 @@ final class DirectCallsTest {
                 assertThat(answer.getFirst().headers().get("content-type")).hasToString("application/grpc");
                 assertThat(status(answer)).isEqualTo("0");
                 client.call(stream += 2, calling("KV/Nothing"), PUT);
-                assertThat(status(client.untilEnded(1))).isEqualTo("12");
+                assertThat(status(client.answer(stream))).isEqualTo("12");
             }
         }
     }
@@ -276,6 +294,50 @@ final class DirectCallsTest {
         assertThat(server.metrics.registry().text())
                 .contains("grpc_server_handled_total{grpc_code=\"DeadlineExceeded\",grpc_method=\"Put\","
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n");
+    }
+
+    /// Streams are taken, handed to gRPC, answered, held up and given up in any order.
+    @Test
+    void whateverAClientSendsNothingIsLeftWhenItHasGone() throws Exception {
+        var _ = put(1);
+        Seeds.forEach(100, seed -> {
+            var random = new Random(seed);
+            try (var wild = new FrameClient(server.address())) {
+                int newest = -1;
+                for (int i = 0; i < 300; i++) {
+                    if (newest < 0 || random.nextInt(3) == 0) {
+                        begin(wild, newest += 2, random);
+                    } else {
+                        goOn(wild, Math.max(1, newest - 2 * random.nextInt(3)), random);
+                    }
+                }
+                assertThat(wild.untilPinged()).extracting(Frame::type).doesNotContain(GO_AWAY);
+            }
+            awaitAllEnded();
+        });
+        assertThat(status(put(3))).isEqualTo("0");
+    }
+
+    private static void begin(FrameClient wild, int stream, Random random) throws Exception {
+        var headers = calling(random.nextBoolean() ? "KV/Range" : "KV/Put");
+        if (random.nextInt(4) == 0) {
+            headers.add("token", "alice");
+        }
+        if (random.nextInt(4) == 0) {
+            headers.add("grpc-timeout", random.nextInt(100) + "m");
+        }
+        wild.headers(stream, headers, 0);
+    }
+
+    private static void goOn(FrameClient wild, int stream, Random random) throws Exception {
+        var data = FrameClient.data(GET); // which is a put of nothing, too
+        switch (random.nextInt(10)) {
+            case 0 -> wild.frame(RST_STREAM, stream, (int) Http2Error.CANCEL.code());
+            case 1 -> wild.frame(DATA, 0, stream, random.nextBoolean() ? data : new byte[0]);
+            case 2 -> wild.frame(WINDOW_UPDATE, random.nextBoolean() ? stream : 0, 1 + random.nextInt(2000));
+            case 3 -> wild.setting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, random.nextInt(2000));
+            default -> wild.frame(DATA, END_STREAM, stream, data);
+        }
     }
 
     /// Go's clients ping whenever they are sent data, to measure the line.

@@ -127,6 +127,18 @@ final class FrameClient implements AutoCloseable {
         return frames;
     }
 
+    /// The frames of one stream until it has ended; those of others are passed over.
+    List<Frame> answer(int stream) throws IOException, Http2Exception {
+        var frames = new ArrayList<Frame>();
+        while (frames.isEmpty() || !frames.getLast().ends()) {
+            var frame = next();
+            if (frame.stream() == stream) {
+                frames.add(frame);
+            }
+        }
+        return frames;
+    }
+
     /// All frames until a ping is answered: the server has read by then what was sent before.
     List<Frame> untilPinged() throws IOException, Http2Exception {
         frame(Http2FrameTypes.PING, 0, 0, new byte[8]);

@@ -3,18 +3,13 @@ package dev.cetera.http;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.rpc.Heeded;
-import io.grpc.InternalMetadata;
-import io.grpc.InternalStatus;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMethod;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -22,35 +17,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The headers of a [DirectCall], both ways, by "gRPC over HTTP2" of the gRPC project. Only the usual ones are
-/// understood: a call with others is left to gRPC, which knows what to say to them.
-final class DirectHeaders {
+/// What counts of the headers of a [DirectCall], by "gRPC over HTTP2" of the gRPC project. Only the usual ones are
+/// understood: a call with others is left to gRPC, which knows what to say to them. Nothing else of them is kept:
+/// a few bytes on the wire can stand for megabytes. Immutable.
+///
+/// @param method       its full name
+/// @param timeoutNanos how long the client waits, or [#NO_TIMEOUT]
+/// @param heeded       in the order of [Heeded#ALL]; of a name that comes twice, the first
+record RequestHeaders(
+        String method, long timeoutNanos, @Nullable CharSequence[] heeded) {
     /// Of a call that may take as long as it likes.
     static final long NO_TIMEOUT = Long.MAX_VALUE;
 
     /// Of a call whose time can't be read.
-    static final long ODD_TIMEOUT = -1;
+    private static final long ODD_TIMEOUT = -1;
 
-    private static final AsciiString GRPC = AsciiString.cached("application/grpc");
+    static final AsciiString GRPC = AsciiString.cached("application/grpc");
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
     private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
     private static final int MOST_TIMEOUT_DIGITS = 8;
 
-    /// Beyond this a time is none; nanoseconds from now stay far from overflowing.
-    private static final long MOST_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(365);
-
-    /// What an answer begins with.
-    static final Http2Headers BEGINNING = ReadOnlyHttp2Headers.serverHeaders(
-            false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, GRPC);
-
-    /// What a good one ends with.
-    static final Http2Headers GOOD_END = ReadOnlyHttp2Headers.trailers(
-            false,
-            AsciiString.cached("grpc-status"),
-            AsciiString.cached("0"),
-            AsciiString.cached("grpc-message"),
-            AsciiString.EMPTY_STRING);
+    /// Beyond this a time is none; its milliseconds have no more digits than are allowed.
+    private static final long MOST_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /// Names of the methods that are called all the time, by their paths.
     private static final Map<AsciiString, String> METHODS = Stream.of(
@@ -64,27 +53,34 @@ final class DirectHeaders {
     private static final AsciiString[] HEEDED =
             Heeded.ALL.stream().map(key -> AsciiString.cached(key.name())).toArray(AsciiString[]::new);
 
-    private DirectHeaders() {}
-
-    /// The full name of the method that is called; null when the call is for gRPC.
-    static @Nullable String method(Http2Headers request) {
-        var name = request.path() instanceof AsciiString path ? METHODS.get(path) : null;
-        if (name == null) {
+    /// Null when the call is for gRPC.
+    static @Nullable RequestHeaders of(Http2Headers request) {
+        var method = request.path() instanceof AsciiString path ? METHODS.get(path) : null;
+        if (method == null || !areUsual(request)) {
             return null;
         }
+        long timeoutNanos = nanos(request.get(TIMEOUT));
+        if (timeoutNanos == ODD_TIMEOUT) {
+            return null;
+        }
+        var heeded = new @Nullable CharSequence[HEEDED.length];
+        for (int i = 0; i < heeded.length; i++) {
+            heeded[i] = request.get(HEEDED[i]);
+        }
+        return new RequestHeaders(method, timeoutNanos, heeded);
+    }
+
+    private static boolean areUsual(Http2Headers request) {
         var type = request.get(HttpHeaderNames.CONTENT_TYPE);
         var encoding = request.get(ENCODING);
-        boolean usual = (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
+        return (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
                 && HttpMethod.POST.asciiName().contentEquals(request.method())
                 && (encoding == null || HttpHeaderValues.IDENTITY.contentEquals(encoding))
                 && request.authority() != null
                 && !request.contains(HttpHeaderNames.CONNECTION);
-        return usual ? name : null;
     }
 
-    /// How long the client waits; or [#NO_TIMEOUT], or [#ODD_TIMEOUT].
-    static long timeoutNanos(Http2Headers request) {
-        var text = request.get(TIMEOUT);
+    private static long nanos(@Nullable CharSequence text) {
         if (text == null) {
             return NO_TIMEOUT;
         }
@@ -112,11 +108,11 @@ final class DirectHeaders {
         return nanos > MOST_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
     }
 
-    /// What the services look at; of a name that comes twice, the first.
-    static Metadata metadata(Http2Headers request) {
+    /// For a service.
+    Metadata metadata() {
         var metadata = new Metadata();
-        for (int i = 0; i < HEEDED.length; i++) {
-            var value = request.get(HEEDED[i]);
+        for (int i = 0; i < heeded.length; i++) {
+            var value = heeded[i];
             if (value != null) {
                 metadata.put(Heeded.ALL.get(i), value.toString());
             }
@@ -124,26 +120,23 @@ final class DirectHeaders {
         return metadata;
     }
 
-    /// What ends an answer that has begun.
-    static Http2Headers end(Status status) {
-        return status.isOk() ? GOOD_END : with(new DefaultHttp2Headers(false), status);
-    }
-
-    /// All of an answer that has no message.
-    static Http2Headers only(Status status) {
-        return with(new DefaultHttp2Headers(false).add(BEGINNING), status);
-    }
-
-    private static Http2Headers with(Http2Headers headers, Status status) {
-        var told = new Metadata();
-        told.put(InternalStatus.CODE_KEY, status);
-        if (status.getDescription() != null) {
-            told.put(InternalStatus.MESSAGE_KEY, status.getDescription());
+    /// For gRPC, when it is to have the call after all.
+    Http2Headers again() {
+        var request = new DefaultHttp2Headers(false)
+                .method(HttpMethod.POST.asciiName())
+                .path(new AsciiString("/" + method))
+                .add(HttpHeaderNames.CONTENT_TYPE, GRPC)
+                .add(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS);
+        if (timeoutNanos != NO_TIMEOUT) {
+            long millis = Math.ceilDiv(timeoutNanos, TimeUnit.MILLISECONDS.toNanos(1));
+            request.add(TIMEOUT, new AsciiString(millis + "m"));
         }
-        byte[][] escaped = InternalMetadata.serialize(told);
-        for (int i = 0; i < escaped.length; i += 2) {
-            headers.add(new AsciiString(escaped[i], false), new AsciiString(escaped[i + 1], false));
+        for (int i = 0; i < heeded.length; i++) {
+            var value = heeded[i];
+            if (value != null) {
+                request.add(HEEDED[i], value);
+            }
         }
-        return headers;
+        return request;
     }
 }
