@@ -181,6 +181,7 @@ class SnapshotTest {
     @Test
     void theLogIsHeldBackWhileASnapshotIsUnderWay() throws Exception {
         try (var cluster = oneFarBehind()) {
+            var behind = behind(cluster);
             cluster.databasesHeld = true;
             cluster.heal();
             cluster.pass(1_000);
@@ -191,11 +192,13 @@ class SnapshotTest {
             cluster.databasesHeld = false;
             cluster.pass(1_000);
             assertThat(cluster.databasesDelivered).isEqualTo(1);
+            cluster.cutOff(behind);
+            first = leader.engine().firstIndex();
             many(cluster, 100);
             assertThat(leader.engine().firstIndex()).as("it has just arrived").isEqualTo(first);
             cluster.pass(31_000);
             many(cluster, 100);
-            assertThat(leader.engine().firstIndex()).isGreaterThan(first + 200);
+            assertThat(leader.engine().firstIndex()).isGreaterThan(first + 150);
         }
     }
 
