@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import io.grpc.CallOptions;
@@ -17,6 +18,7 @@ import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -83,6 +85,11 @@ public final class Pauses implements Callable<Integer> {
             description = "Under the small load before the first (${DEFAULT-VALUE}).")
     private double warmUp = 15;
 
+    @Option(
+            names = "--follower",
+            description = "Instead, asks the leader of three members while one catches up that has missed the history.")
+    private boolean follower;
+
     @Option(names = "--crowds", description = "Also measures while the following four come, one after the other.")
     private boolean crowded;
 
@@ -120,7 +127,7 @@ public final class Pauses implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         var lines = new ArrayList<Line>();
         for (Program program : contenders.programs()) {
-            contenders.fresh(1, cluster -> lines.addAll(measure(program, cluster)));
+            contenders.fresh(follower ? 3 : 1, cluster -> lines.addAll(measure(program, cluster)));
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(table(lines));
@@ -129,15 +136,17 @@ public final class Pauses implements Callable<Integer> {
     }
 
     private List<Line> measure(Program program, Cluster cluster) throws IOException, InterruptedException {
-        cluster.start(List.of(program));
-        var target = new Trial.Target(
-                program.name(),
-                List.of(cluster.member(0).endpoint()),
-                List.of(cluster.member(0).pid()));
+        cluster.start(Collections.nCopies(cluster.members().size(), program));
+        var leader = cluster.leader();
+        var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
+        var late = follower ? cluster.others(leader).getFirst() : null;
         Settings writing = Settings.plain(data, history);
         var trial = new Trial(writing, progress);
         progress.say(program.name() + ": writes " + data.keys() + " keys and " + history + " revisions of them");
         trial.fill(target);
+        if (late != null) {
+            late.freeze();
+        }
         long first;
         try (var connections = new Connections(target.endpoints(), writing.connections())) {
             first = CatchUpLoad.write(writing, connections);
@@ -153,7 +162,8 @@ public final class Pauses implements Callable<Integer> {
                     Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probing, getting)) {
                 puts.start();
                 gets.start();
-                return new Occasions(target, busy, putting, getting, later).all(first);
+                var occasions = new Occasions(target, busy, putting, getting, later);
+                return late == null ? occasions.all(first) : occasions.whenBack(late);
             } finally {
                 putting.stop();
                 getting.stop();
@@ -181,10 +191,24 @@ public final class Pauses implements Callable<Integer> {
             this.channel = busy.channel(0);
         }
 
-        List<Line> all(long first) throws IOException, InterruptedException {
+        private void begin() throws IOException, InterruptedException {
             during("warm-up", () -> Stopwatch.pass(warmUp));
             lines.clear();
             during("nothing", () -> {});
+        }
+
+        /// @param late frozen; it is healthy when it can read what is committed
+        List<Line> whenBack(Member late) throws IOException, InterruptedException {
+            begin();
+            during("follower catches up", () -> {
+                late.thaw();
+                late.awaitHealthy(PATIENCE);
+            });
+            return lines;
+        }
+
+        List<Line> all(long first) throws IOException, InterruptedException {
+            begin();
             during("watcher catches up", () -> catchUp(first));
             during(lists + " full lists", this::list);
             during(

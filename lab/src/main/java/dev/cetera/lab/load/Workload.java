@@ -23,7 +23,8 @@ enum Workload {
     WATCH_FANOUT("watch-fanout", "one key with --watchers watchers; an operation is one event delivered"),
     WATCH_KEYS("watch-keys", "--watchers keys with one watcher each; an operation is one event delivered"),
     WATCH_CATCH_UP("watch-catchup", "watchers that begin --history revisions ago; an operation is one event delivered"),
-    LEASE_KEEP_ALIVE("lease-keepalive", "keep-alive of one lease a client, each on a stream of its own");
+    LEASE_KEEP_ALIVE("lease-keepalive", "keep-alive of one lease a client, each on a stream of its own"),
+    EMPTY("empty", "gRPC's health check: what a call costs that does nothing");
 
     /// Puts in flight to the one key that everybody watches: enough to keep the server busy, few enough that
     /// the time of an event is not the length of a queue.
@@ -87,6 +88,10 @@ enum Workload {
                         CatchUpLoad.write(settings, connections),
                         settings.history());
             case LEASE_KEEP_ALIVE -> new KeepAliveLoad(settings, connections, meter);
+            case EMPTY -> {
+                var check = new Request(Wire.HEALTH, new byte[0], 1);
+                yield unary(settings, connections, meter, _ -> check);
+            }
         };
     }
 

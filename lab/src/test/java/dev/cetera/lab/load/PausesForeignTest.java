@@ -47,6 +47,21 @@ class PausesForeignTest {
         });
     }
 
+    @Test
+    void aFollowerThatCatchesUpHasARow(@TempDir Path dir) {
+        var told = Commands.run(
+                new Pauses(Commands.contenders()),
+                "--dir=" + dir,
+                "--keys=300",
+                "--history=500",
+                "--least=0.2",
+                "--warm-up=0",
+                "--follower");
+        assertThat(told.code()).isZero();
+        assertThat(told.out().lines().skip(2).map(row -> row.substring(0, 20).strip()))
+                .containsExactly("nothing", "follower catches up");
+    }
+
     /// Percentiles of what probes met, in milliseconds, and the longest: there were some.
     private static void assertRisesWithinAMinute(List<Double> percentiles) {
         assertThat(percentiles).isSorted();
