@@ -23,6 +23,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.model.Access;
 import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Listing;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
@@ -618,6 +619,12 @@ final class Truth {
                 host + " at revision " + revision,
                 List.copyOf(model.at(revision).values()),
                 found);
+        long bytes = found.kvs().stream().mapToLong(kv -> kv.listedBytes()).sum();
+        var listed = host.engine().machine().store().list(query, Listing.Shape.AS_STORED, Long.MAX_VALUE);
+        check(
+                listed instanceof Outcome.Done<Listing>(var list) && list.bytes() == bytes,
+                () -> host + " at revision " + revision + ": its index does not know that the keys have " + bytes
+                        + " bytes");
     }
 
     static void checkKeys(String where, List<dev.cetera.api.mvccpb.KeyValue> wanted, RangeResult found) {
