@@ -216,7 +216,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g</argLine>
+            <!-- The compiler is as sparing as a member's (bin/jvm.sh): tests run the same code, and for a shorter time. -->
+            <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination -XX:-UseProfiledLoopPredicate -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</argLine>
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->
               <LC_ALL>C.UTF-8</LC_ALL>

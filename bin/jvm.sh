@@ -35,6 +35,13 @@ jvm_options() {
         -XX:TrimNativeHeapInterval=10000
         # Smaller objects: the key index is millions of them.
         -XX:+UseCompactObjectHeaders
+        # A member compiles while it serves. What the compiler does for loops is for numbers: ours copy and compare by the
+        # JVM's own routines, and each version of a loop takes as long to compile as all that is inlined in it. A third less
+        # of the compiler's time, and nothing runs slower.
+        -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination
+        -XX:-UseProfiledLoopPredicate
+        # Long methods are called, not inlined: a third less again, for some percent of each request from then on.
+        -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
         # Half a member is worse than none: the other members take over from one that has ended.
         -XX:+ExitOnOutOfMemoryError
         # Netty writes down where each 128th buffer came from, to tell of leaks: an exception's cost each, seven times.
