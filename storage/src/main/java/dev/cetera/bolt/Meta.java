@@ -79,9 +79,7 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
                 .putLong(56, highWater)
                 .putLong(64, txid);
         page.putLong(CHECKSUM, checksum(page, 0));
-        for (int i = END; i < pageSize; i++) {
-            page.put(i, (byte) 0);
-        }
+        page.put(END, new byte[pageSize - END]);
     }
 
     /// Bytes up to the high-water mark.

@@ -11,6 +11,8 @@ final class PageWriter {
     /// Big enough that a longer write gains nothing; a single larger page run gets a buffer of its own.
     private static final int BUFFER_BYTES = 1 << 20;
 
+    private static final byte[] ZEROS = new byte[4096];
+
     private final DiskFile file;
     private final int bufferBytes;
     private ByteBuffer buffer = ByteBuffer.allocateDirect(0);
@@ -47,11 +49,8 @@ final class PageWriter {
     /// The reserved room is filled up to the buffer's position; the rest of it becomes zero.
     void written() {
         int end = used + reserved;
-        while (buffer.position() + Long.BYTES <= end) {
-            buffer.putLong(0);
-        }
         while (buffer.position() < end) {
-            buffer.put((byte) 0);
+            buffer.put(ZEROS, 0, Math.min(ZEROS.length, end - buffer.position()));
         }
         used = end;
     }
