@@ -22,8 +22,9 @@ final class Defragmentation {
     /// Puts in one transaction.
     private static final int BATCH = 10_000;
 
-    /// Bytes of values in one transaction, which holds them in memory until it commits.
-    private static final long BATCH_BYTES = 16 << 20;
+    /// Bytes of values in one transaction, which holds them in memory until it commits. The log's syncs wait
+    /// for that commit.
+    private static final long BATCH_BYTES = 4 << 20;
 
     private static final double FILL = 0.9;
 

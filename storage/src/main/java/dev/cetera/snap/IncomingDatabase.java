@@ -26,12 +26,17 @@ public final class IncomingDatabase implements Closeable {
         void of(Path file) throws IOException;
     }
 
+    /// That may be written before they are synced. The log's syncs wait for whatever else the disk has to do, and a
+    /// whole database takes it seconds.
+    static final int MOST_UNSYNCED_BYTES = 4 << 20;
+
     private final Disk disk;
     private final Path dir;
     private final Path temporary;
     private final Path destination;
     private final DiskFile file;
     private long bytes;
+    private long synced;
     private boolean fileOpen = true;
     private boolean temporaryThere = true;
 
@@ -58,11 +63,15 @@ public final class IncomingDatabase implements Closeable {
         }
     }
 
-    /// Appends a piece.
+    /// Appends a piece. After an error there is only [#close].
     public void write(ByteBuffer piece) throws IOException {
         int length = piece.remaining();
         file.write(piece, bytes);
         bytes += length;
+        if (bytes - synced >= MOST_UNSYNCED_BYTES) {
+            file.sync();
+            synced = bytes;
+        }
     }
 
     /// So far.

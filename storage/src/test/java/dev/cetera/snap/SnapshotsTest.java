@@ -14,6 +14,7 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import java.io.IOException;
 import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,6 +57,23 @@ class SnapshotsTest {
         var path = DIR.resolve(file.getFileName().toString());
         disk.put(path, Files.readAllBytes(file));
         return path;
+    }
+
+    @Test
+    void aLongDatabaseGoesToTheDiskWhileItArrives() throws IOException {
+        int quarter = IncomingDatabase.MOST_UNSYNCED_BYTES / 4;
+        try (var incoming = snapshots.receive(7)) {
+            long before = disk.syncs();
+            for (int i = 0; i < 11; i++) {
+                incoming.write(ByteBuffer.allocate(quarter));
+            }
+            assertThat(disk.syncs() - before).isEqualTo(2);
+
+            disk.failNextSync(_ -> true);
+            assertThatThrownBy(() -> incoming.write(ByteBuffer.allocate(quarter)))
+                    .isInstanceOf(IOException.class);
+        }
+        assertThat(disk.list(DIR)).containsExactly("db");
     }
 
     @ParameterizedTest
