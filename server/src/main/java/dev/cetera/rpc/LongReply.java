@@ -5,7 +5,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.node.Answer;
 import dev.cetera.node.LongAnswer;
 import dev.cetera.schema.KeyValue;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -16,6 +15,9 @@ final class LongReply implements Outlet.Source {
     private final RangeReply reply;
     private final LongAnswer rest;
     private final Runnable whenSent;
+    /// Of what stands before the key-values and behind them.
+    private final int aroundBytes;
+
     private long left;
     private boolean begun;
 
@@ -25,6 +27,7 @@ final class LongReply implements Outlet.Source {
         this.rest = rest;
         this.whenSent = whenSent;
         this.left = rest.bytes();
+        this.aroundBytes = Math.toIntExact(reply.size() - left);
     }
 
     @Override
@@ -35,7 +38,7 @@ final class LongReply implements Outlet.Source {
                 if (kvs.isEmpty()) {
                     taker.none(); // closed meanwhile
                 } else {
-                    encode(kvs, bytes, taker);
+                    encode(kvs, taker);
                 }
             }
 
@@ -46,26 +49,27 @@ final class LongReply implements Outlet.Source {
         });
     }
 
-    private void encode(List<KeyValue> kvs, int about, Outlet.Taker taker) {
+    private void encode(List<KeyValue> kvs, Outlet.Taker taker) {
+        int listed = 0;
+        for (var kv : kvs) {
+            listed += kv.listedBytes();
+        }
+        left -= listed;
+        var piece = new byte[listed + aroundBytes];
+        var coded = CodedOutputStream.newInstance(piece);
         try {
-            var out = new Bytes(about + about / 4);
-            var coded = CodedOutputStream.newInstance(out, 512);
             if (!begun) {
                 begun = true;
                 reply.writeBeginning(coded);
             }
             RangeReply.writeList(coded, kvs);
-            for (var kv : kvs) {
-                left -= kv.listedBytes();
-            }
             if (left == 0) {
                 reply.writeEnd(coded);
             }
-            coded.flush();
-            taker.piece(out.array(), out.size(), left == 0);
         } catch (IOException impossible) {
-            throw new UncheckedIOException("memory can't be written", impossible);
+            throw new UncheckedIOException("a piece is longer than its parts", impossible);
         }
+        taker.piece(piece, coded.getTotalBytesWritten(), left == 0);
     }
 
     @Override
@@ -76,16 +80,5 @@ final class LongReply implements Outlet.Source {
     @Override
     public void dropped() {
         rest.close();
-    }
-
-    /// Gives its array away.
-    private static final class Bytes extends ByteArrayOutputStream {
-        Bytes(int capacity) {
-            super(capacity);
-        }
-
-        byte[] array() {
-            return buf;
-        }
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
+import dev.cetera.bolt.Cursor;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
@@ -58,6 +59,9 @@ public final class Listing implements Closeable {
     private long left;
 
     private @Nullable Snapshot file;
+
+    /// In that file. Keys that are neighbours were often written one after the other.
+    private @Nullable Cursor records;
 
     /// A piece is being read, and needs the file until its end.
     @GuardedBy("this")
@@ -264,7 +268,7 @@ public final class Listing implements Closeable {
             return inMemory;
         }
         var from = file();
-        var stored = view.isOf(from) ? from.get(Bucket.KEY, Revision.putKey(version.main, version.sub())) : null;
+        var stored = view.isOf(from) ? records(from).get(Revision.putKey(version.main, version.sub())) : null;
         if (stored != null) {
             return KeyValue.of(stored);
         }
@@ -274,6 +278,13 @@ public final class Listing implements Closeable {
             throw new GoneException();
         }
         throw store.missing(version.main, version.sub());
+    }
+
+    private Cursor records(Snapshot from) throws IOException {
+        if (records == null) {
+            records = from.cursor(Bucket.KEY);
+        }
+        return records;
     }
 
     private Snapshot file() {
@@ -299,6 +310,7 @@ public final class Listing implements Closeable {
         }
         var held = file;
         file = null;
+        records = null;
         if (held != null) {
             held.close();
         }

@@ -1,6 +1,7 @@
 package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.bolt.Cursor;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
@@ -257,6 +258,7 @@ public final class View {
     /// Hands out the key-values of these versions. False when a compaction or another file came in between.
     private boolean fetch(List<Version> versions, long at, Predicate<KeyValue> taker) throws IOException {
         Snapshot file = null;
+        Cursor records = null;
         try {
             for (var version : versions) {
                 var kv = inTail(version);
@@ -265,7 +267,8 @@ public final class View {
                     if (!isOf(file)) {
                         return false;
                     }
-                    var bytes = file.get(Bucket.KEY, Revision.putKey(version.main, version.sub()));
+                    records = records == null ? file.cursor(Bucket.KEY) : records;
+                    var bytes = records.get(Revision.putKey(version.main, version.sub()));
                     if (bytes == null) {
                         if (at < store.view().compactRevision) {
                             return false;

@@ -3,6 +3,7 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// Walks the keys of one bucket in order. Confined to one thread at a time. Valid as long as its transaction
 /// is open and, in a [WriteTx], its bucket unchanged.
@@ -51,8 +52,25 @@ public final class Cursor {
 
     /// Moves to the smallest key that is not below `key`; false when there is none.
     public boolean seek(byte[] key) throws CorruptionException {
-        depth = 0;
-        var at = root;
+        goTo(key);
+        return settle(Direction.UP);
+    }
+
+    /// As [Bucket#get], and moves as [#seek] does. Of keys that lie close together each but the first costs a
+    /// search in a page or two.
+    public byte @Nullable [] get(byte[] key) throws CorruptionException {
+        boolean there = goTo(key);
+        return settle(Direction.UP) && there && !isBucket() ? value() : null;
+    }
+
+    /// Has the path end where the key is or would be, by way of the lowest of its pages that is sure to lead there.
+    ///
+    /// @return whether it is there
+    private boolean goTo(byte[] key) throws CorruptionException {
+        while (depth > 1 && !path[depth - 1].spans(key)) {
+            depth--;
+        }
+        var at = depth == 0 ? root : path[--depth];
         while (!at.isLeaf()) {
             int i = at.towards(key);
             push(at, i);
@@ -60,7 +78,7 @@ public final class Cursor {
         }
         int found = at.find(key);
         push(at, found >= 0 ? found : -found - 1);
-        return settle(Direction.UP);
+        return found >= 0;
     }
 
     /// Moves on; false at the end, where the cursor has no key. From before the first key this is [#first].

@@ -34,6 +34,9 @@ sealed interface Elements permits Page, Node {
     /// As [java.util.Arrays#binarySearch]: the index of the key, or minus the place to insert it minus one.
     int find(byte[] key) throws CorruptionException;
 
+    /// Whether the key is neither below the first one nor above the last.
+    boolean spans(byte[] key) throws CorruptionException;
+
     /// The element of a branch below which the key belongs.
     default int towards(byte[] key) throws CorruptionException {
         int found = find(key);

@@ -84,6 +84,13 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
         return Arrays.binarySearch(keys, 0, count, key, Arrays::compareUnsigned);
     }
 
+    @Override
+    public final boolean spans(byte[] key) {
+        return count > 0
+                && Arrays.compareUnsigned(keys[0], key) <= 0
+                && Arrays.compareUnsigned(keys[count - 1], key) >= 0;
+    }
+
     final int grownCapacity(int needed) {
         return Math.max(needed, keys.length + (keys.length >> 1) + 8);
     }

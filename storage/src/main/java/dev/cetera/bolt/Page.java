@@ -125,9 +125,13 @@ final class Page implements Elements {
             length += valueLength(i) & 0xffffffffL;
         }
         if (element + pos + length > offset + bytes || keyLength(i) < 0 || (leaf && valueLength(i) < 0)) {
-            throw pages.corrupt(element, "element " + i + " reaches beyond its page");
+            throw beyond(i);
         }
         return element + pos;
+    }
+
+    private CorruptionException beyond(int i) {
+        return pages.corrupt(element(i), "element " + i + " reaches beyond its page");
     }
 
     /// Where the content of the elements begins, for [#contentEnd] of the first one.
@@ -215,7 +219,7 @@ final class Page implements Elements {
         int high = count - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            int order = compare(keyOffset(middle), keyLength(middle), key);
+            int order = compare(middle, key);
             if (order == 0) {
                 return middle;
             }
@@ -228,8 +232,20 @@ final class Page implements Elements {
         return -low - 1;
     }
 
-    /// Eight bytes at a time: revision keys are 17 bytes long and mostly alike.
-    private int compare(long from, int length, byte[] key) {
+    @Override
+    public boolean spans(byte[] key) throws CorruptionException {
+        return count > 0 && compare(0, key) <= 0 && compare(count - 1, key) >= 0;
+    }
+
+    /// An element's key to another, eight bytes at a time: revision keys are 17 bytes long and mostly alike.
+    private int compare(int index, byte[] key) throws CorruptionException {
+        long at = element(index);
+        long posAndLength = map.get(LONG, at + (leaf ? 4 : 0));
+        long from = at + (posAndLength & 0xffffffffL);
+        int length = (int) (posAndLength >>> Integer.SIZE);
+        if (length < 0 || from + length > offset + bytes) {
+            throw beyond(index);
+        }
         int common = Math.min(length, key.length);
         int i = 0;
         for (; i + Long.BYTES <= common; i += Long.BYTES) {

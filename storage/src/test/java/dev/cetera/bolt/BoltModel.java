@@ -192,6 +192,7 @@ final class BoltModel {
                 same(cursor.key(), key, when);
                 cursor.prev();
             }
+            var finder = bucket.cursor();
             for (int i = 0; i < 20; i++) {
                 var key = new byte[random.nextInt(1, 4)];
                 random.nextBytes(key);
@@ -199,7 +200,12 @@ final class BoltModel {
                     key = requireNonNull(keys.ceilingKey(key));
                 }
                 assertThat(bucket.get(key)).as(when).isEqualTo(keys.get(key));
+                assertThat(finder.get(key)).as(when).isEqualTo(keys.get(key));
                 var above = keys.ceilingKey(key);
+                var near = above == null ? null : keys.higherKey(above);
+                if (near != null) {
+                    assertThat(finder.get(near)).as(when).isEqualTo(keys.get(near));
+                }
                 assertThat(cursor.seek(key)).as(when).isEqualTo(above != null);
                 if (above != null) {
                     same(cursor.key(), above, when);
