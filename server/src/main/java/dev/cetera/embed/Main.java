@@ -8,6 +8,7 @@ import dev.cetera.config.CommandLine.Weight;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Release;
+import dev.cetera.disk.Disk;
 import dev.cetera.disk.Reason;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
@@ -99,6 +100,7 @@ public final class Main {
     }
 
     private int serve(Config config, List<Note> notes, ServiceManager manager) {
+        Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal); // while ports are bound
         var logging = config.logging();
         var logs = switch (logging.output()) {
             case DEFAULT -> Logs.install(err, manager.errorsReader());

@@ -48,4 +48,12 @@ public interface Disk {
     static Disk real() {
         return new RealDisk();
     }
+
+    /// Does what the first use of a [#real] one would, which takes a tenth of a second; for a thread that has
+    /// nothing else to do.
+    static void prepareReal() {
+        if (Posix.AVAILABLE) {
+            Posix.link();
+        }
+    }
 }

@@ -53,6 +53,11 @@ final class Posix {
 
     private Posix() {}
 
+    /// Looks the calls up now.
+    static void link() {
+        var _ = Call.OPEN;
+    }
+
     /// The calls, looked up when first needed.
     private static final class Call {
         private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
