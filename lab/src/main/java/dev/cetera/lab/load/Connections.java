@@ -3,10 +3,16 @@ package dev.cetera.lab.load;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// TCP connections, spread over the endpoints in turn. Callbacks run on the transport's own threads.
 ///
@@ -18,12 +24,28 @@ final class Connections implements AutoCloseable {
     private static final int MAX_ANSWER_BYTES = 512 << 20;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
+    private final @Nullable EventLoopGroup own;
 
+    /// On the threads that all connections of this process share.
     Connections(List<String> endpoints, int count) {
+        this(endpoints, count, null);
+    }
+
+    /// With a thread of their own, so that their answers don't wait for what other connections bring.
+    static Connections apart(List<String> endpoints, int count) {
+        var thread = new DefaultThreadFactory("apart", true);
+        return new Connections(endpoints, count, new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory()));
+    }
+
+    private Connections(List<String> endpoints, int count, @Nullable EventLoopGroup own) {
+        this.own = own;
         for (int i = 0; i < count; i++) {
             URI endpoint = parse(endpoints.get(i % endpoints.size()));
-            channels.add(NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
-                    .usePlaintext()
+            var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort());
+            if (own != null) {
+                builder.eventLoopGroup(own).channelType(NioSocketChannel.class);
+            }
+            channels.add(builder.usePlaintext()
                     .directExecutor()
                     .disableRetry()
                     .maxInboundMessageSize(MAX_ANSWER_BYTES)
@@ -74,5 +96,8 @@ final class Connections implements AutoCloseable {
     @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);
+        if (own != null) {
+            var _ = own.shutdownGracefully();
+        }
     }
 }

@@ -154,7 +154,7 @@ public final class Pauses implements Callable<Integer> {
         try (var later = Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().name("later").daemon().factory());
                 var busy = new Connections(target.endpoints(), 4);
-                var probing = new Connections(target.endpoints(), 10)) {
+                var probing = Connections.apart(target.endpoints(), 10)) {
             var putting = new Meter(Long.MAX_VALUE, later);
             var getting = new Meter(Long.MAX_VALUE, later);
             Settings probes = writing.withClients(PROBES).withRate(RATE);
