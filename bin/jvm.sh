@@ -142,6 +142,15 @@ use_cache() {
   [ "$1" != server ] || jvm+=(-XX:+VerifySharedSpaces)
 }
 
+# Makes the caches of the programs as they are built now. For the tests, which start them as users do, but must not build.
+rehearse_all() {
+  local module jvm
+  for module in server ctl; do
+    jvm_options "$module"
+    use_cache "$module"
+  done
+}
+
 rehearse_unless_done() {
   rehearsed "$1" && return 0
   # A JVM that is interrupted ends with a code of its own, by which bash takes the matter as settled: it would go on, and

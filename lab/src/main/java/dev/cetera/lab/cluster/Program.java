@@ -20,6 +20,9 @@ import java.util.regex.Pattern;
 public record Program(String name, List<String> command, Map<String, String> environment) {
     private static final Pattern VERSION = Pattern.compile("etcd Version: (\\d+\\.\\d+\\.\\d+)");
 
+    /// Guarded by the class.
+    private static boolean rehearsed;
+
     public Program {
         command = List.copyOf(command);
         environment = Map.copyOf(environment);
@@ -45,11 +48,33 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /// What the tests try: `bin/cetera` as the running Maven build made it, or what the system property
-    /// `cetera.server` [names][#named] instead.
+    /// `cetera.server` [names][#named] instead. The first call after a build makes the AOT caches, which takes some
+    /// seconds.
     public static Program underTest() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
+        rehearseOnce();
         // A build started from inside a build would rewrite the jars that this very process runs on.
         return new Program(program.name(), program.command(), Map.of("CETERA_BUILD", "never"));
+    }
+
+    private static synchronized void rehearseOnce() {
+        if (rehearsed) {
+            return;
+        }
+        var builder = new ProcessBuilder("bash", "-c", ". bin/lib.sh && find_jdk && rehearse_all")
+                .directory(repository().toFile());
+        builder.environment().remove("CETERA_BUILD");
+        said(builder);
+        rehearsed = true;
+    }
+
+    /// Runs a process to its end.
+    private static String said(ProcessBuilder builder) {
+        try (var out = builder.redirectErrorStream(true).start().getInputStream()) {
+            return new String(out.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /// Real etcds of other versions than the path's: one for each folder, separated by colons, that the
@@ -74,21 +99,16 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// Version of the server, x.y.z, as the program itself says.
     public String version() {
-        try {
-            var asked = new ArrayList<>(command);
-            asked.add("--version");
-            var builder = new ProcessBuilder(asked).redirectErrorStream(true);
-            builder.environment().putAll(environment);
-            Process process = builder.start();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            var version = VERSION.matcher(said);
-            if (!version.find()) {
-                throw new IllegalStateException(name + " --version says: " + said);
-            }
-            return version.group(1);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        var asked = new ArrayList<>(command);
+        asked.add("--version");
+        var builder = new ProcessBuilder(asked);
+        builder.environment().putAll(environment);
+        String said = said(builder);
+        var version = VERSION.matcher(said);
+        if (!version.find()) {
+            throw new IllegalStateException(name + " --version says: " + said);
         }
+        return version.group(1);
     }
 
     /// The same with more variables set.

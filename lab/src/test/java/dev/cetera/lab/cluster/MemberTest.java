@@ -3,10 +3,14 @@ package dev.cetera.lab.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class MemberTest {
@@ -21,5 +25,18 @@ class MemberTest {
         assertThatThrownBy(() -> member.launch(new Program("ends", List.of("true"), Map.of())))
                 .hasMessage("m1 is closed");
         assertThat(member.alive()).isFalse();
+    }
+
+    /// A rehearsal that fails, or a cache that the JVM turns down, would only make starts slow.
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @DisabledIfSystemProperty(named = "cetera.server", matches = ".*")
+    void ceteraStartsWithWhatItsRehearsalHasLeft() throws Exception {
+        try (var member = Member.in(directory, "m1")) {
+            member.start(Program.underTest());
+            assertThat(Files.readString(Path.of("/proc/" + member.pid() + "/maps")))
+                    .contains("cetera-server.aot");
+        }
+        assertThat(Program.repository().resolve("ctl/target/cetera-ctl.aot")).exists();
     }
 }
