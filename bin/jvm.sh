@@ -37,7 +37,7 @@ jvm_options() {
         -XX:+UseCompactObjectHeaders
         # A member compiles while it serves. What the compiler does for loops is for numbers: ours copy and compare by the
         # JVM's own routines, and each version of a loop takes as long to compile as all that is inlined in it. A third less
-        # of the compiler's time, and nothing runs slower.
+        # of the compiler's time, and puts are no slower.
         -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination
         -XX:-UseProfiledLoopPredicate
         # Long methods are called, not inlined: a third less again, for some percent of each request from then on.
