@@ -18,7 +18,6 @@ public final class GoSyntax {
             "s", 1_000_000_000L,
             "m", 60_000_000_000L,
             "h", 3_600_000_000_000L);
-    private static final BigDecimal MAX = BigDecimal.valueOf(Long.MAX_VALUE);
 
     private GoSyntax() {}
 
@@ -108,7 +107,7 @@ public final class GoSyntax {
         if (at == text.length()) {
             throw new BadLiteral("time: invalid duration " + quote(text));
         }
-        var total = BigDecimal.ZERO;
+        long total = 0;
         while (at < text.length()) {
             int numberEnd = skip(text, at, true);
             var number = text.substring(at, numberEnd);
@@ -124,14 +123,25 @@ public final class GoSyntax {
             if (nanos == null) {
                 throw new BadLiteral("time: unknown unit " + quote(unit) + " in duration " + quote(text));
             }
-            var padded = (number.startsWith(".") ? "0" : "") + number + (number.endsWith(".") ? "0" : "");
-            total = total.add(new BigDecimal(padded).multiply(BigDecimal.valueOf(nanos)));
+            try {
+                total = Math.addExact(total, times(number, nanos));
+            } catch (ArithmeticException | NumberFormatException tooBig) {
+                throw new BadLiteral("time: invalid duration " + quote(text));
+            }
             at = unitEnd;
         }
-        if (total.compareTo(MAX) > 0) {
-            throw new BadLiteral("time: invalid duration " + quote(text));
+        return text.startsWith("-") ? -total : total;
+    }
+
+    /// Rounded down. Every start reads whole numbers, and preparing [BigDecimal] would take it 25 ms.
+    private static long times(String number, long nanos) {
+        if (!number.contains(".")) {
+            return Math.multiplyExact(Long.parseLong(number), nanos);
         }
-        return text.startsWith("-") ? -total.longValue() : total.longValue();
+        return new BigDecimal(number)
+                .multiply(BigDecimal.valueOf(nanos))
+                .toBigInteger()
+                .longValueExact();
     }
 
     private static int skip(String text, int from, boolean number) {

@@ -28,6 +28,11 @@ import java.util.concurrent.CompletableFuture;
 /// The server program: reads its arguments, starts a member, and serves until a signal or a fatal error ends
 /// it. Confined to the main thread.
 public final class Main {
+    static {
+        // Before the first logger, which has all jars opened: a second processor has nothing else to do meanwhile.
+        Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal);
+    }
+
     private static final Log LOG = Log.of("etcdmain");
     private static final Log SIGNAL_LOG = Log.of("pkg/osutil");
     private static final int EXIT_REMOVED = 0;
@@ -100,7 +105,6 @@ public final class Main {
     }
 
     private int serve(Config config, List<Note> notes, ServiceManager manager) {
-        Thread.ofPlatform().name("prepare").daemon().start(Disk::prepareReal); // while ports are bound
         var logging = config.logging();
         var logs = switch (logging.output()) {
             case DEFAULT -> Logs.install(err, manager.errorsReader());
