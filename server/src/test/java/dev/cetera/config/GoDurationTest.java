@@ -1,9 +1,11 @@
 package dev.cetera.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class GoDurationTest {
     @ParameterizedTest
@@ -25,7 +27,27 @@ final class GoDurationTest {
         "7200000000000,2h0m0s",
         "90061000000000,25h1m1s"
     })
-    void spansOfTimeAreShownAsInGo(long nanos, String shown) {
+    void spansOfTimeAreShownAndReadAsInGo(long nanos, String shown) throws GoSyntax.BadLiteral {
         assertThat(GoDuration.text(nanos)).isEqualTo(shown);
+        assertThat(GoSyntax.durationNanos(shown)).isEqualTo(nanos);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "500000000,.5s",
+        "5000000000,5.s",
+        "1,1.9ns",
+        "-1000000,-1ms",
+        "9223372036854775807,2562047h47m16.854775807s"
+    })
+    void otherSpellingsAreRead(long nanos, String written) throws GoSyntax.BadLiteral {
+        assertThat(GoSyntax.durationNanos(written)).isEqualTo(nanos);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"9223372036854775808ns", "2562048h", "2562048.5h", "2562047h48m"})
+    void whatIsTooLongIsRefused(String written) {
+        assertThatThrownBy(() -> GoSyntax.durationNanos(written))
+                .hasMessage("time: invalid duration \"" + written + "\"");
     }
 }
