@@ -61,8 +61,8 @@ class SnapshotCrashTest {
         var reference = reference(scene);
         long operations = operations(scene);
         assertThat(operations).isGreaterThan(25);
-        for (long n = 1; n <= operations; n++) {
-            for (int outcome = 0; outcome < outcomes; outcome++) {
+        for (int outcome = 0; outcome < outcomes; outcome++) {
+            for (long n = 1; n <= operations; n++) {
                 var what = fault + " at operation " + n + ", outcome " + outcome;
                 try {
                     tryAt(scene, reference, n, fault, breakage);

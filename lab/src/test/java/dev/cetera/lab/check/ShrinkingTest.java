@@ -15,7 +15,7 @@ class ShrinkingTest {
     private static History withAStaleRead() {
         var history = Improvised.history(Improvised.Profile.USUAL, 2);
         var operation = history.operations().stream()
-                .skip(150)
+                .skip(60)
                 .filter(ShrinkingTest::isReadOfOneKey)
                 .findFirst()
                 .orElseThrow();
@@ -41,7 +41,7 @@ class ShrinkingTest {
                 .satisfies(caught::add);
         var violation = caught.getFirst();
         assertThat(violation.guarantee()).isEqualTo("StrictSerializability");
-        assertThat(violation.history().operations()).hasSizeLessThan(120);
+        assertThat(violation.history().operations()).hasSizeLessThan(50);
         assertThat(violation.history().watches()).isEmpty();
         assertThat(violation.getMessage()).contains(violation.complaint(), lastLine(violation.transcript()));
         assertThatExceptionOfType(Violation.class)
