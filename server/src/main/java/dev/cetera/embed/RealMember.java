@@ -4,7 +4,7 @@ import dev.cetera.bolt.Shrinking;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.TickAdvance;
 import dev.cetera.config.Url;
-import dev.cetera.disk.Disk;
+import dev.cetera.disk.Reclaimer;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.mvcc.Changes;
@@ -36,12 +36,15 @@ import java.util.function.Consumer;
 /// A member on the real disk with its watch service. Shared.
 final class RealMember implements NodeFactory.Running {
     private static final Log LOG = Log.of("auth");
+    private static final Log FILE_LOG = Log.of("pkg/fileutil");
 
     private final Member member;
     private final WatchLoop watches;
     private final RpcLimits limits;
+    private final Reclaimer reclaimer;
 
-    private RealMember(Member member, WatchLoop watches, RpcLimits limits) {
+    private RealMember(Member member, WatchLoop watches, RpcLimits limits, Reclaimer reclaimer) {
+        this.reclaimer = reclaimer;
         this.member = member;
         this.watches = watches;
         this.limits = limits;
@@ -74,18 +77,24 @@ final class RealMember implements NodeFactory.Running {
                 .withMeters(counting)
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);
-        var member = Member.start(Disk.real(), settings, changed, around);
+        var reclaimer = new Reclaimer(
+                why -> FILE_LOG.warning("failed to give back the space of a deleted file (" + why.getMessage() + ")"));
+        Member member = null;
         boolean started = false;
         try {
+            member = Member.start(reclaimer.disk(), settings, changed, around);
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
             var watches = watches(member, feed, config, limits);
             counting.follow(member, watches, settings);
             started = true;
-            return new RealMember(member, watches, limits);
+            return new RealMember(member, watches, limits, reclaimer);
         } finally {
             if (!started) {
-                member.close();
+                reclaimer.close();
+                if (member != null) {
+                    member.close();
+                }
             }
         }
     }
@@ -161,6 +170,8 @@ final class RealMember implements NodeFactory.Running {
 
     @Override
     public void close() throws IOException, InterruptedException {
+        // First: a member that has failed may close a file of which nobody knows whether it still has its name.
+        reclaimer.close();
         try {
             watches.stop();
         } finally {

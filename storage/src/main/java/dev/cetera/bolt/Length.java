@@ -23,6 +23,9 @@ final class Length {
     /// much as there is.
     private long olderMetaBytes;
 
+    /// Whether the last cut has stopped short of a round size.
+    private boolean cutting;
+
     Length(DiskFile file, Shrinking how) throws IOException {
         this.file = file;
         this.how = how;
@@ -43,7 +46,7 @@ final class Length {
 
     /// Whether the file is longer than it should be for readers who see so much of it.
     boolean isBeyond(long seen) throws IOException {
-        return file.size() - rounded(seen) >= Math.max(1, how.leastFreeBytes());
+        return file.size() - rounded(seen) >= (cutting ? 1 : Math.max(1, how.leastFreeBytes()));
     }
 
     /// Cuts off a piece that neither a reader nor a meta page leads to, if it is worth it. Both meta pages are
@@ -52,6 +55,7 @@ final class Length {
         long needed = Math.max(seen, olderMetaBytes);
         if (how.bytesPerCut() > 0 && isBeyond(needed)) {
             file.truncate(Math.max(rounded(needed), file.size() - how.bytesPerCut()));
+            cutting = file.size() > rounded(needed);
         }
     }
 

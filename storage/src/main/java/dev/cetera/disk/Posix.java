@@ -11,6 +11,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -42,7 +43,11 @@ final class Posix {
     private static final int LOCK_EX = 2;
     private static final int LOCK_NB = 4;
     private static final int F_OFD_SETLK = 37;
+    private static final int F_SETSIG = 10;
+    private static final int F_SETLEASE = 1024;
     private static final short F_WRLCK = 1;
+    private static final short F_UNLCK = 2;
+    private static final int SIGURG = 23;
     private static final long FLOCK_BYTES = 32;
     private static final int SEEK_END = 2;
     private static final int PROT_READ = 1;
@@ -198,6 +203,26 @@ final class Posix {
             checked(result, path);
             return true;
         }
+    }
+
+    /// Whether no directory leads to the file any more; false where that can't be found out.
+    static boolean isNameless(int fd) throws IOException {
+        var file = Path.of("/proc/self/fd/" + fd);
+        return Files.isRegularFile(file)
+                && Files.getAttribute(file, "unix:nlink").equals(0);
+    }
+
+    /// Whether nobody has the file open or mapped other than by this descriptor, which is when Linux grants a lease
+    /// for writing; false where there are no leases.
+    static boolean isOnlyOpenAs(int fd) {
+        // Who opens it during the lease has a signal sent to this process: not SIGIO, which would end it.
+        return control(fd, F_SETSIG, SIGURG) && control(fd, F_SETLEASE, F_WRLCK) && control(fd, F_SETLEASE, F_UNLCK);
+    }
+
+    /// fcntl(2) with a number, which is passed as a pointer is.
+    private static boolean control(int fd, int command, int number) {
+        return !call(state -> (int) Call.FCNTL.invokeExact(state, fd, command, MemorySegment.ofAddress(number)))
+                .failed();
     }
 
     /// A shared read-only mapping from the start of the file, unmapped when the arena closes.

@@ -6,6 +6,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /// An open file on Linux. Interrupting a thread neither closes it nor breaks off what it does.
@@ -21,23 +23,34 @@ final class PosixFile implements DiskFile {
 
     private static final int STAGE_BYTES = 1 << 18;
 
+    /// What becomes of the descriptor of a file that can be written, once nothing here uses it any more.
+    interface Closing {
+        void close(int fd, Path path) throws IOException;
+    }
+
     private final Path path;
+    private final Closing closing;
+
+    /// They outlive the descriptor, and need the file as long as it is.
+    private final Queue<MemorySegment.Scope> mappings = new ConcurrentLinkedQueue<>();
+
     private final ReentrantReadWriteLock use = new ReentrantReadWriteLock();
     private int fd;
 
-    private PosixFile(Path path, int fd) {
+    private PosixFile(Path path, int fd, Closing closing) {
         this.path = path;
+        this.closing = closing;
         this.fd = fd;
     }
 
-    static PosixFile open(Path path, OpenMode mode) throws IOException {
+    static PosixFile open(Path path, OpenMode mode, Closing closing) throws IOException {
         int flags = switch (mode) {
             case READ -> Posix.O_RDONLY;
             case WRITE -> Posix.O_RDWR;
             case CREATE -> Posix.O_RDWR | Posix.O_CREAT;
             case CREATE_NEW -> Posix.O_RDWR | Posix.O_CREAT | Posix.O_EXCL;
         };
-        return new PosixFile(path, Posix.open(path, flags));
+        return new PosixFile(path, Posix.open(path, flags), mode == OpenMode.READ ? Posix::close : closing);
     }
 
     @FunctionalInterface
@@ -152,7 +165,11 @@ final class PosixFile implements DiskFile {
 
     @Override
     public MemorySegment map(long length, Arena arena) throws IOException {
-        return using(open -> Posix.map(open, length, arena, path));
+        return using(open -> {
+            mappings.removeIf(scope -> !scope.isAlive());
+            mappings.add(arena.scope());
+            return Posix.map(open, length, arena, path);
+        });
     }
 
     @Override
@@ -162,7 +179,11 @@ final class PosixFile implements DiskFile {
             if (fd >= 0) {
                 int open = fd;
                 fd = -1;
-                Posix.close(open, path);
+                if (mappings.stream().anyMatch(MemorySegment.Scope::isAlive)) {
+                    Posix.close(open, path);
+                } else {
+                    closing.close(open, path);
+                }
             }
         } finally {
             use.writeLock().unlock();

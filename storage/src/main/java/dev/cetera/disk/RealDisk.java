@@ -21,18 +21,24 @@ final class RealDisk implements Disk {
             EnumSet.copyOf(PosixFilePermissions.fromString("rwx------"));
 
     private final boolean posix;
+    private final PosixFile.Closing closing;
 
     RealDisk() {
         this(Posix.AVAILABLE);
     }
 
     RealDisk(boolean posix) {
+        this(posix, Posix::close);
+    }
+
+    RealDisk(boolean posix, PosixFile.Closing closing) {
         this.posix = posix;
+        this.closing = closing;
     }
 
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
-        return posix ? PosixFile.open(path, mode) : PortableFile.open(path, mode);
+        return posix ? PosixFile.open(path, mode, closing) : PortableFile.open(path, mode);
     }
 
     @Override

@@ -107,6 +107,17 @@ class ShrinkingTest {
     }
 
     @Test
+    void smallCutsGoOnUntilTheFileHasARoundSize() throws IOException {
+        var slowly = new Shrinking(64 * PAGE, 0.3, 32 * PAGE, 8 * PAGE);
+        try (var bolt = fragmented(OPTIONS.withShrinking(slowly), KEYS, 5, 60)) {
+            for (long before = disk.size(FILE); bolt.shrink(); before = disk.size(FILE)) {
+                assertThat(before - disk.size(FILE)).isBetween(0L, slowly.bytesPerCut());
+            }
+            assertThat(disk.size(FILE)).isEqualTo(2 * Long.highestOneBit(bolt.size()));
+        }
+    }
+
+    @Test
     void nothingIsWrittenWhereNothingIsToBeGained() throws IOException {
         try (var bolt = fragmented(OPTIONS, KEYS, 1, 60)) {
             long operations = disk.operations();
