@@ -47,10 +47,17 @@ public record Program(String name, List<String> command, Map<String, String> env
         };
     }
 
+    /// As [#underLoad], for a member that is asked little and lives for seconds: without the better of the JVM's two
+    /// compilers, which would take a good part of its processor time and not be done by then.
+    public static Program underTest() {
+        String users = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
+        return underLoad().with(Map.of("CETERA_JAVA_OPTS", "-XX:TieredStopAtLevel=1 " + users));
+    }
+
     /// What the tests try: `bin/cetera` as the running Maven build made it, or what the system property
     /// `cetera.server` [names][#named] instead. The first call after a build makes the AOT caches, which takes some
     /// seconds.
-    public static Program underTest() {
+    public static Program underLoad() {
         Program program = named(System.getProperty("cetera.server", "cetera"));
         rehearseOnce();
         // A build started from inside a build would rewrite the jars that this very process runs on.

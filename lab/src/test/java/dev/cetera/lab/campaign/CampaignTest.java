@@ -26,7 +26,7 @@ class CampaignTest {
         System.out.println("seed " + seed + " (replay: -Dtest.seed=" + seed + ")");
         String report = Campaign.run(
                 new Settings(
-                        Program.underTest(),
+                        Program.underLoad(),
                         members,
                         Duration.ZERO,
                         Duration.ofSeconds(seconds),

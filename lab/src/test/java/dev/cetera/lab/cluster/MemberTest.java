@@ -33,7 +33,7 @@ class MemberTest {
     @DisabledIfSystemProperty(named = "cetera.server", matches = ".*")
     void ceteraStartsWithWhatItsRehearsalHasLeft() throws Exception {
         try (var member = Member.in(directory, "m1")) {
-            member.start(Program.underTest());
+            member.start(Program.underLoad());
             assertThat(Files.readString(Path.of("/proc/" + member.pid() + "/maps")))
                     .contains("cetera-server.aot");
         }

@@ -53,7 +53,7 @@ class SlowWatcherForeignTest {
     void start() throws IOException, InterruptedException {
         member = evidence.closing(Member.in(evidence.directory(), "solo"));
         // With little heap, a server that keeps what nobody reads ends here instead of growing.
-        member.start(Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
+        member.start(Program.underLoad().with(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
         direct = evidence.closing(new Direct(member));
     }
 

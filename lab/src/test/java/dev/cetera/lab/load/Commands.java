@@ -19,7 +19,7 @@ final class Commands {
 
     /// "cetera" is what the tests try.
     static Contenders contenders() {
-        return new Contenders(name -> name.equals("cetera") ? Program.underTest() : Program.named(name));
+        return new Contenders(name -> name.equals("cetera") ? Program.underLoad() : Program.named(name));
     }
 
     static Told run(Object command, String... arguments) {

@@ -17,7 +17,7 @@ class LoadForeignTest {
     void everyWorkloadIsServedWithoutErrors(@TempDir Path dir) throws Exception {
         Path csv = dir.resolve("results.csv");
         try (Member member = Member.in(dir, "m1")) {
-            member.start(Program.underTest());
+            member.start(Program.underLoad());
             int code = new CommandLine(new Bench())
                     .execute(
                             "--endpoints=" + member.endpoint(),
