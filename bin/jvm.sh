@@ -1,6 +1,16 @@
 # How the JVM is started: for each program its options with their reasons, its class path, and its AOT cache.
 # Sourced by lib.sh.
 
+# For a program that compiles while it serves, or measures.
+sparing_compiler=(
+  # What the compiler does for loops is for numbers: ours copy and compare by the JVM's own routines, and each version of a
+  # loop takes as long to compile as all that is inlined in it. A third less of the compiler's time, and puts are no slower.
+  -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination
+  -XX:-UseProfiledLoopPredicate
+  # Long methods are called, not inlined: a third less again, for some percent of each request from then on.
+  -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
+)
+
 # Sets `jvm`, the options of program $1.
 jvm_options() {
   jvm=(
@@ -35,13 +45,7 @@ jvm_options() {
         -XX:TrimNativeHeapInterval=10000
         # Smaller objects: the key index is millions of them.
         -XX:+UseCompactObjectHeaders
-        # A member compiles while it serves. What the compiler does for loops is for numbers: ours copy and compare by the
-        # JVM's own routines, and each version of a loop takes as long to compile as all that is inlined in it. A third less
-        # of the compiler's time, and puts are no slower.
-        -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination
-        -XX:-UseProfiledLoopPredicate
-        # Long methods are called, not inlined: a third less again, for some percent of each request from then on.
-        -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
+        "${sparing_compiler[@]}"
         # Half a member is worse than none: the other members take over from one that has ended.
         -XX:+ExitOnOutOfMemoryError
         # Netty writes down where each 128th buffer came from, to tell of leaks: an exception's cost each, seven times.
@@ -71,8 +75,8 @@ jvm_options() {
         # The hot classes of a server, with its collector: barriers cost, too.
         micro) jvm+=(-XX:+UseG1GC -Xmx1500m) ;;
         # What a hundred long lists bring waits in Netty's buffers.
-        pauses) jvm+=(-XX:+UseSerialGC -Xmx512m -XX:MaxDirectMemorySize=4g) ;;
-        *) jvm+=(-XX:+UseSerialGC -Xmx512m) ;;
+        pauses) jvm+=(-XX:+UseSerialGC -Xmx512m -XX:MaxDirectMemorySize=4g "${sparing_compiler[@]}") ;;
+        *) jvm+=(-XX:+UseSerialGC -Xmx512m "${sparing_compiler[@]}") ;;
       esac
       jvm+=(-XX:+UseCompactObjectHeaders -Dio.netty.eventLoopThreads=2 -Dcetera.root="$root")
       ;;

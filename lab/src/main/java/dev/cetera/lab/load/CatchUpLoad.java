@@ -15,7 +15,6 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Watchers that begin in the past. Each reads up to the present, and begins again. The latency
@@ -57,8 +56,7 @@ final class CatchUpLoad implements Load {
                 .range(present)
                 .getHeader()
                 .getRevision();
-        try (var later = Executors.newSingleThreadScheduledExecutor(
-                Thread.ofPlatform().name("history").daemon().factory())) {
+        try (var later = Meter.timer()) {
             var writing = new Meter(settings.history(), later);
             try (Load puts = Workload.PUT.open(settings, connections, writing)) {
                 puts.start();

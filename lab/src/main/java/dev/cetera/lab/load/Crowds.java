@@ -3,7 +3,6 @@ package dev.cetera.lab.load;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.function.BiFunction;
 
 /// Very many clients at once, and hostile ones, each kind for some seconds. A server may turn them away.
@@ -51,8 +50,7 @@ final class Crowds {
     /// Afterwards every request must be answered, be it by a refusal, and every event must arrive.
     private void ask(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
         // Not the probes' own: thousands who are refused and try again would delay them.
-        try (var later = Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().name("crowd").daemon().factory());
+        try (var later = Meter.timer();
                 var connections = new Connections(endpoints, count)) {
             var meter = new Meter(Long.MAX_VALUE, later);
             try (Load load = clients.apply(connections, meter)) {

@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -149,8 +148,7 @@ public final class Footprint implements Callable<Integer> {
 
         private void watched() throws IOException {
             say("is watched by " + watchers);
-            try (var later = Executors.newSingleThreadScheduledExecutor(
-                            Thread.ofPlatform().name("later").daemon().factory());
+            try (var later = Meter.timer();
                     var connections = new Connections(target().endpoints(), 100);
                     var _ = new WatchLoad(
                             writing, connections, new Meter(0, later), Math.min(watchers, data.keys()), 1, 1)) {

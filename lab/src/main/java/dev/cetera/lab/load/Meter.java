@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -31,6 +33,12 @@ final class Meter {
     Meter(long total, ScheduledExecutorService later) {
         this.left = new AtomicLong(total);
         this.later = later;
+    }
+
+    /// For what meters put off. Answers still come when a run is over: what they ask of it then is dropped.
+    static ScheduledExecutorService timer() {
+        return new ScheduledThreadPoolExecutor(
+                1, Thread.ofPlatform().name("later").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
     }
 
     /// True when the caller may make one more request.

@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
+import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
@@ -16,6 +17,8 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,8 +45,8 @@ import picocli.CommandLine.Spec;
         usageHelpWidth = 110,
         description = {
             "Asks a little, at a steady rate, of a server that is busy with something big: a watcher far behind,",
-            "full lists, a snapshot, a compaction, a defragmentation; with --crowds also very many clients, and",
-            "hostile ones. Latency counts from when a request was due, so nothing that stalls is missed."
+            "a snapshot, a defragmentation, a compaction and the shrinking after it, full lists; with --crowds also",
+            "very many clients, and hostile ones. Latency counts from when a request was due: no stall is missed."
         },
         mixinStandardHelpOptions = true)
 public final class Pauses implements Callable<Integer> {
@@ -121,7 +124,14 @@ public final class Pauses implements Callable<Integer> {
     }
 
     /// What probes met meanwhile.
-    private record Line(String work, String server, double seconds, Histogram puts, Histogram gets, long peakBytes) {}
+    private record Line(
+            String work,
+            String server,
+            double seconds,
+            Histogram puts,
+            Histogram gets,
+            long peakBytes,
+            long fileBytes) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -151,8 +161,7 @@ public final class Pauses implements Callable<Integer> {
         try (var connections = new Connections(target.endpoints(), writing.connections())) {
             first = CatchUpLoad.write(writing, connections);
         }
-        try (var later = Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().name("later").daemon().factory());
+        try (var later = Meter.timer();
                 var busy = new Connections(target.endpoints(), 4);
                 var probing = Connections.apart(target.endpoints(), 10)) {
             var putting = new Meter(Long.MAX_VALUE, later);
@@ -162,7 +171,8 @@ public final class Pauses implements Callable<Integer> {
                     Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probing, getting)) {
                 puts.start();
                 gets.start();
-                var occasions = new Occasions(target, busy, putting, getting, later);
+                var occasions = new Occasions(
+                        target, leader.dataDir().resolve("member/snap/db").toRealPath(), busy, putting, getting, later);
                 return late == null ? occasions.all(first) : occasions.whenBack(late);
             } finally {
                 putting.stop();
@@ -175,6 +185,7 @@ public final class Pauses implements Callable<Integer> {
     /// The works of one server, one after the other, while the probes go on.
     private final class Occasions {
         private final Trial.Target target;
+        private final Path file;
         private final Connections busy;
         private final Meter putting;
         private final Meter getting;
@@ -182,9 +193,16 @@ public final class Pauses implements Callable<Integer> {
         private final ManagedChannel channel;
         private final List<Line> lines = new ArrayList<>();
 
-        Occasions(Trial.Target target, Connections busy, Meter putting, Meter getting, ScheduledExecutorService later) {
+        Occasions(
+                Trial.Target target,
+                Path file,
+                Connections busy,
+                Meter putting,
+                Meter getting,
+                ScheduledExecutorService later) {
             this.later = later;
             this.target = target;
+            this.file = file;
             this.busy = busy;
             this.putting = putting;
             this.getting = getting;
@@ -210,16 +228,19 @@ public final class Pauses implements Callable<Integer> {
         List<Line> all(long first) throws IOException, InterruptedException {
             begin();
             during("watcher catches up", () -> catchUp(first));
-            during(lists + " full lists", this::list);
             during(
                     "snapshot",
                     () -> MaintenanceGrpc.newBlockingStub(channel)
                             .snapshot(SnapshotRequest.getDefaultInstance())
                             .forEachRemaining(_ -> {}));
-            during("compaction", () -> compact(channel));
             during("defragment", () -> {
                 var _ = MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
             });
+            during("the old file goes", () -> Await.await("the old file is gone", PATIENCE, () -> !holdsOldFile()));
+            during("compaction", () -> compact(channel));
+            during("the file shrinks", this::awaitShrunk);
+            // After the others: while the system takes back what this process needed for them, its disk may stall.
+            during(lists + " full lists", this::list);
             if (crowded) {
                 crowds();
             }
@@ -257,7 +278,8 @@ public final class Pauses implements Callable<Integer> {
                     nanos / 1e9,
                     putting.interval(),
                     getting.interval(),
-                    ProcessFigures.ofAll(target.pids()).peakBytes()));
+                    ProcessFigures.ofAll(target.pids()).peakBytes(),
+                    Files.size(file)));
             var errors = new ArrayList<>(putting.errors().entrySet());
             errors.addAll(getting.errors().entrySet());
             if (!errors.isEmpty()) {
@@ -276,6 +298,28 @@ public final class Pauses implements Callable<Integer> {
             if (!once.errors().isEmpty()) {
                 throw new IllegalStateException("the watcher failed: " + once.errors());
             }
+        }
+
+        private boolean holdsOldFile() throws IOException {
+            return ProcessFigures.openFiles(target.pids().getFirst()).contains(file + " (deleted)");
+        }
+
+        /// Until the file has not got shorter for as long as each work is measured, neither on the disk nor by the
+        /// server's own count, which falls first. That of etcd never does.
+        private void awaitShrunk() throws IOException, InterruptedException {
+            long before;
+            long now = Files.size(file) + dbSize();
+            do {
+                before = now;
+                Stopwatch.pass(least);
+                now = Files.size(file) + dbSize();
+            } while (now < before);
+        }
+
+        private long dbSize() {
+            return MaintenanceGrpc.newBlockingStub(channel)
+                    .status(StatusRequest.getDefaultInstance())
+                    .getDbSize();
         }
 
         private void list() throws InterruptedException, ExecutionException {
@@ -315,8 +359,10 @@ public final class Pauses implements Callable<Integer> {
 
     private static String table(List<Line> lines) {
         var out = new StringBuilder();
-        row(out, "", "", "took", "put p50", "p99", "p99.9", "max", "get p50", "p99", "p99.9", "max", "peak MB");
-        row(out, "busy with", "server", "s", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "");
+        row(
+                out, "", "", "took", "put p50", "p99", "p99.9", "max", "get p50", "p99", "p99.9", "max", "peak MB",
+                "file MB");
+        row(out, "busy with", "server", "s", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "ms", "", "at end");
         for (String work : lines.stream().map(Line::work).distinct().toList()) {
             for (Line line : lines) {
                 if (line.work().equals(work)) {
@@ -333,7 +379,8 @@ public final class Pauses implements Callable<Integer> {
                             millis(line.gets().getValueAtPercentile(99)),
                             millis(line.gets().getValueAtPercentile(99.9)),
                             millis(line.gets().getMaxValue()),
-                            String.format(Locale.ROOT, "%.0f", line.peakBytes() / 1e6));
+                            String.format(Locale.ROOT, "%.0f", line.peakBytes() / 1e6),
+                            String.format(Locale.ROOT, "%.0f", line.fileBytes() / 1e6));
                 }
             }
         }
@@ -345,7 +392,7 @@ public final class Pauses implements Callable<Integer> {
     }
 
     private static void row(StringBuilder out, Object... cells) {
-        out.append(String.format(Locale.ROOT, "%-20s %-10s %7s %8s %8s %8s %8s %8s %8s %8s %8s %8s%n", cells)
+        out.append(String.format(Locale.ROOT, "%-20s %-10s %7s %8s %8s %8s %8s %8s %8s %8s %8s %8s %8s%n", cells)
                 .replaceAll(" +(\\R)", "$1"));
     }
 }

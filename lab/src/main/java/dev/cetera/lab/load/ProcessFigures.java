@@ -2,7 +2,9 @@ package dev.cetera.lab.load;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /// What the Linux kernel counts of one process.
@@ -53,6 +55,21 @@ record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
         if (Files.isWritable(switchboard)) {
             Files.writeString(switchboard, "5");
         }
+    }
+
+    /// As the kernel names them: one that has no name any more by its last, and " (deleted)".
+    static List<String> openFiles(long pid) throws IOException {
+        var names = new ArrayList<String>();
+        try (var descriptors = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "fd"))) {
+            for (Path descriptor : descriptors) {
+                try {
+                    names.add(Files.readSymbolicLink(descriptor).toString());
+                } catch (NoSuchFileException _) {
+                    // Closed since it was listed.
+                }
+            }
+        }
+        return names;
     }
 
     private static long kibibytes(String line) {

@@ -33,10 +33,24 @@ final class Report {
         return out.toString();
     }
 
-    /// What the columns are.
+    /// What the columns are. The load's own processor time tells how fast a server could be at most that shares the
+    /// processors with it.
     static String head() {
-        return row("", "", "", "p50", "p90", "p99", "p99.9", "max", "CPU us/op", "RSS MB", "peak MB", "")
-                + row("workload", "server", "ops/s", "ms", "ms", "ms", "ms", "ms", "of server", "at end", "", "errors");
+        return row("", "", "", "p50", "p90", "p99", "p99.9", "max", "CPU us/op", "", "RSS MB", "peak MB", "")
+                + row(
+                        "workload",
+                        "server",
+                        "ops/s",
+                        "ms",
+                        "ms",
+                        "ms",
+                        "ms",
+                        "ms",
+                        "of server",
+                        "of load",
+                        "at end",
+                        "",
+                        "errors");
     }
 
     /// One result under that head.
@@ -51,6 +65,7 @@ final class Report {
                 number("%.2f", r.millisAt(99.9)),
                 number("%.2f", r.maxMillis()),
                 number("%.1f", r.serverMicrosPerOperation()),
+                number("%.1f", r.clientMicrosPerOperation()),
                 megabytes(r.residentBytes()),
                 megabytes(r.peakBytes()),
                 Long.toString(r.errorCount()));
@@ -68,13 +83,14 @@ final class Report {
                 ratio(a.millisAt(99.9), b.millisAt(99.9)),
                 ratio(a.maxMillis(), b.maxMillis()),
                 ratio(a.serverMicrosPerOperation(), b.serverMicrosPerOperation()),
+                ratio(a.clientMicrosPerOperation(), b.clientMicrosPerOperation()),
                 ratio((double) a.residentBytes(), (double) b.residentBytes()),
                 ratio((double) a.peakBytes(), (double) b.peakBytes()),
                 "");
     }
 
     private static String row(Object... cells) {
-        return String.format(Locale.ROOT, "%-20s %-10s %10s %9s %9s %9s %9s %9s %9s %8s %8s %8s%n", cells)
+        return String.format(Locale.ROOT, "%-20s %-10s %10s %9s %9s %9s %9s %9s %9s %8s %8s %8s %8s%n", cells)
                 .replaceAll(" +(\\R)", "$1");
     }
 

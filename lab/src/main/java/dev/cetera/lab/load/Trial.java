@@ -8,7 +8,6 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
@@ -59,8 +58,7 @@ final class Trial {
 
     /// @param warmUp under load, before it counts
     Result run(Target target, Row row, Duration warmUp) throws IOException, InterruptedException {
-        try (var later = Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().name("later").daemon().factory());
+        try (var later = Meter.timer();
                 var connections =
                         new Connections(target.endpoints(), row.settings().connections())) {
             var meter = new Meter(settings.total() == 0 ? Long.MAX_VALUE : settings.total(), later);

@@ -11,10 +11,12 @@ class PausesForeignTest {
     private static final List<String> WORKS = List.of(
             "nothing",
             "watcher catches up",
-            "3 full lists",
             "snapshot",
-            "compaction",
             "defragment",
+            "the old file goes",
+            "compaction",
+            "the file shrinks",
+            "3 full lists",
             "40 clients put",
             "30 watchers",
             "20 silent clients",
@@ -40,10 +42,11 @@ class PausesForeignTest {
         assertThat(rows.stream().map(row -> row.substring(0, 20).strip())).containsExactlyElementsOf(WORKS);
         assertThat(rows).allSatisfy(row -> {
             var cells = Commands.numbers(row.substring(31));
-            assertThat(cells).hasSize(10);
+            assertThat(cells).hasSize(11);
             assertRisesWithinAMinute(cells.subList(1, 5));
             assertRisesWithinAMinute(cells.subList(5, 9));
-            assertThat(cells.getLast()).as("peak MB").isBetween(20.0, 20_000.0);
+            assertThat(cells.get(9)).as("peak MB").isBetween(20.0, 20_000.0);
+            assertThat(cells.get(10)).as("file MB").isBetween(0.0, 200.0);
         });
     }
 

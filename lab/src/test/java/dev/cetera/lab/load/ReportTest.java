@@ -19,9 +19,9 @@ class ReportTest {
     void theTableComparesTwoServers() {
         assertThat(Report.table(List.of(ours, theirs)).lines().map(line -> line.replaceAll(" +", " ")))
                 .contains(
-                        "put cetera 2,000 1.00 1.00 1.00 1.00 1.00 50.0 100 200 0",
-                        "put etcd 1,000 4.00 4.00 4.00 4.00 4.00 100.0 100 200 3",
-                        " ratio x2.00 x0.25 x0.25 x0.25 x0.25 x0.25 x0.50 x1.00 x1.00",
+                        "put cetera 2,000 1.00 1.00 1.00 1.00 1.00 50.0 25.0 100 200 0",
+                        "put etcd 1,000 4.00 4.00 4.00 4.00 4.00 100.0 50.0 100 200 3",
+                        " ratio x2.00 x0.25 x0.25 x0.25 x0.25 x0.25 x0.50 x0.50 x1.00 x1.00",
                         "errors: etcd put: 3 x UNAVAILABLE: gone");
     }
 
@@ -29,7 +29,7 @@ class ReportTest {
     void whatIsNotKnownOfAServerIsADash() {
         var unknown = new Result("server", "put", 1_000_000_000, new Histogram(3), new TreeMap<>(), -1, 0, -1, -1);
         assertThat(Report.table(List.of(unknown)).lines().map(line -> line.replaceAll(" +", " ")))
-                .contains("put server 0 0.00 0.00 0.00 0.00 0.00 - - - 0");
+                .contains("put server 0 0.00 0.00 0.00 0.00 0.00 - 0.0 - - 0");
     }
 
     @Test
