@@ -3,6 +3,8 @@ root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd -P)
 # shellcheck source=bin/jvm.sh
 . "$root/bin/jvm.sh"
 need_jdk=25
+# Programs that the scripts install without a system package.
+cache_dir=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/cetera
 
 die() {
   printf '%s\n' "$@" >&2
@@ -25,31 +27,48 @@ jdk_major() {
   done <"$1/release"
 }
 
-# Exports JAVA_HOME: the one given if it is new enough, else any JDK of the machine that is.
-find_jdk() {
+# Exports JAVA_HOME: the one given if it is new enough, else any JDK of the machine that is. False if there is none.
+locate_jdk() {
   local dir major on_path
   on_path=$(command -v javac || true)
   [ -z "$on_path" ] || on_path=$(dirname "$(dirname "$(readlink -f "$on_path")")")
   for dir in "${JAVA_HOME:-}" /usr/lib/jvm/*"$need_jdk"* "$on_path" /usr/lib/jvm/* /opt/*jdk* "${HOME:-}"/.sdkman/candidates/java/* \
-    "${HOME:-}"/.jdks/* /Library/Java/JavaVirtualMachines/*/Contents/Home; do
+    "${HOME:-}"/.jdks/* /Library/Java/JavaVirtualMachines/*/Contents/Home "$cache_dir/jdk-$need_jdk/lib/jvm"; do
     [ -n "$dir" ] || continue
     major=$(jdk_major "$dir")
     if [ "${major:-0}" -ge "$need_jdk" ]; then
       # Whichever link has led there: a cache is made for a JDK by its name, and made anew for another.
       JAVA_HOME=$(cd "$dir" && pwd -P)
       export JAVA_HOME
-      return
+      return 0
     fi
   done
+  return 1
+}
+
+# Exports JAVA_HOME, and installs a JDK first if the machine has none that is new enough.
+find_jdk() {
+  locate_jdk && return 0
+  if [ "${CETERA_BUILD:-}" != never ] && [ -z "${NOTIFY_SOCKET:-}" ]; then
+    # shellcheck source=bin/install.sh
+    . "$root/bin/install.sh"
+    install_jdk "$need_jdk" "$cache_dir/jdk-$need_jdk" && locate_jdk && return 0
+  fi
   die "Cetera needs a JDK $need_jdk or newer, and none was found in JAVA_HOME, on the PATH, in /usr/lib/jvm, /opt or ~/.sdkman." \
     "Install one, for example Eclipse Temurin $need_jdk (Debian package temurin-$need_jdk-jdk) or openjdk-$need_jdk-jdk;" \
     "or set JAVA_HOME to where it is."
 }
 
-# Runs Maven under the JDK that was found. Its own libraries use what newer JDKs warn about, hence the option.
+# Runs Maven under the JDK that was found. Its own libraries use what newer JDKs warn about, hence the first option.
+# A build is too short for C2 to pay off.
 maven() {
-  command -v mvn >/dev/null || die "Maven is needed to build Cetera: apt-get install maven (3.8 or newer)."
-  MAVEN_OPTS="${MAVEN_OPTS:-} --sun-misc-unsafe-memory-access=allow" mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
+  if ! command -v mvn >/dev/null; then
+    # shellcheck source=bin/install.sh
+    . "$root/bin/install.sh"
+    apt_install maven || die "Maven is needed to build Cetera: apt-get install maven (3.8 or newer)."
+  fi
+  MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow -XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" \
+    mvn -B -ntp -Dstyle.color=never -f "$root/pom.xml" "$@"
 }
 
 # Of Maven's output: what is under way, and what is wrong.
@@ -102,9 +121,10 @@ build() {
 
 # Server and command line are always built together, or one would take the other's jars away.
 build_unless_done() {
-  local modules=(server ctl) module
+  local modules=(server ctl) module tests=-Dmaven.test.skip
   ! up_to_date "$1" || return 0
-  [ "$1" != lab ] || modules+=(lab)
+  # The lab runs fakes and benchmarks from the test sources of other modules.
+  [ "$1" != lab ] || modules+=(lab) tests=-DskipTests
   echo "building Cetera (only after a change; the first time Maven also downloads what it needs)" >&2
   # First of all: where one is, the jars are complete.
   rm -f "$root"/*/target/.built
@@ -115,7 +135,9 @@ build_unless_done() {
     rm -rf "$root/$module/target/lib"
   done
   rm -rf "$root"/*/target/cetera-*.jar
-  (set -o pipefail && maven -pl "$(IFS=, && echo "${modules[*]}")" -am package -DskipTests -Dspotless.check.skip=true 2>&1 |
+  # Tells bin/test that Maven's up-to-date classes have not been through the analyzers.
+  mkdir -p "$root/target" && : >"$root/target/.unchecked"
+  (set -o pipefail && maven -pl "$(IFS=, && echo "${modules[*]}")" -am package -Dquick "$tests" 2>&1 |
     maven_progress >&2) || die "the build failed; run it in full with: bin/test"
   for module in "${modules[@]}"; do
     mv "$root/$module/target/.building" "$root/$module/target/.built"
