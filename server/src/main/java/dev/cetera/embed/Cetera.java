@@ -10,7 +10,8 @@ import dev.cetera.gateway.Gateway;
 import dev.cetera.http.Browsers;
 import dev.cetera.http.DualPort;
 import dev.cetera.http.HttpPort;
-import dev.cetera.http.Pages;
+import dev.cetera.http.OpsRoutes;
+import dev.cetera.http.PeerPages;
 import dev.cetera.http.PortTimes;
 import dev.cetera.http.Transport;
 import dev.cetera.logs.Log;
@@ -21,6 +22,7 @@ import dev.cetera.node.Time;
 import dev.cetera.peer.PeerCalls;
 import dev.cetera.peer.PeerOptions;
 import dev.cetera.peer.PeerTransport;
+import dev.cetera.rpc.CertificateAuth;
 import dev.cetera.rpc.LocalCalls;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.Services;
@@ -122,7 +124,7 @@ public final class Cetera implements AutoCloseable {
         services = all;
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
-        peer.serve(all, Pages.peer(node));
+        peer.serve(all, PeerPages.router(node));
         messages.start(running.inbound());
         var _ = running.ready()
                 .thenRun(() -> serve(node, client, forClients, logLevel))
@@ -160,8 +162,8 @@ public final class Cetera implements AutoCloseable {
     }
 
     private void serve(Node node, DualPort client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
-        var pages = Pages.client(node, metrics, logLevel);
-        client.serve(all, config.profiling() == Profiling.SERVED ? pages.withProfiles() : pages);
+        var pages = OpsRoutes.client(node, metrics, logLevel);
+        client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(pages) : pages);
         if (!config.web().origins().isEmpty()) {
             LOG.info("cors = " + String.join(",", config.web().origins()));
         }
@@ -251,7 +253,7 @@ public final class Cetera implements AutoCloseable {
         for (var url : config.addresses().listenMetrics()) {
             var port = HttpPort.bind(transport, listeners.measuring(url), PortTimes.DEFAULT);
             otherPorts.add(port);
-            port.serve(Pages.measuring(node, metrics));
+            port.serve(OpsRoutes.metrics(node, metrics));
             LOG.info("listening for metrics on " + url);
         }
     }
@@ -304,8 +306,8 @@ public final class Cetera implements AutoCloseable {
     }
 
     /// A client is whom its certificate names where clients must show one.
-    private Services.Certificates certificates() {
-        return config.security().clients().demand() ? Services.Certificates.NAME : Services.Certificates.IGNORE;
+    private CertificateAuth certificates() {
+        return config.security().clients().demand() ? CertificateAuth.NAME : CertificateAuth.IGNORE;
     }
 
     /// `3.3` of `3.3.0`; empty for what is no version yet.

@@ -26,7 +26,7 @@ final class DirectCalls {
     private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ChannelHandlerContext ctx;
-    private final DualPort.Served served;
+    private final DirectServices served;
     private final Attributes attributes;
     private final Outflow outflow;
     private final DirectAnswers answers;
@@ -42,7 +42,7 @@ final class DirectCalls {
     DirectCalls(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
-            DualPort.Served served,
+            DirectServices served,
             Attributes attributes,
             Outflow outflow) {
         this.ctx = ctx;

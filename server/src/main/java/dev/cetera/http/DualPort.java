@@ -12,25 +12,20 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -97,51 +92,27 @@ public final class DualPort implements AutoCloseable {
         REFUSE,
 
         /// The member has data and will be there soon: who asks had better wait.
-        WAIT
-    }
+        WAIT;
 
-    /// How the connections of a port are treated.
-    ///
-    /// @param heard      open when anything is read from them
-    /// @param pages      what plain HTTP gets by then; null before
-    /// @param calls      open when gRPC is served
-    /// @param front      makes the handlers in front of the pages
-    /// @param times      how long a connection may take
-    /// @param plain      the connections that turned out to be plain HTTP
-    /// @param grpc       those that turned out to be gRPC
-    /// @param limit      bounds their number
-    /// @param handshakes runs what TLS has to compute
-    /// @param served     what is needed to answer calls past gRPC
-    /// @param unsent     bytes of answers that gRPC holds for their clients
-    record Lines(
-            Gate heard,
-            Supplier<@Nullable Pages> pages,
-            Gate calls,
-            Supplier<List<ChannelHandler>> front,
-            PortTimes times,
-            ChannelGroup plain,
-            ChannelGroup grpc,
-            ConnectionLimit limit,
-            Executor handshakes,
-            Served served,
-            AtomicLong unsent) {}
+        private static final Reply NOT_JOINED = Reply.error(503, "the member has not joined its cluster yet");
 
-    /// What a port serves by gRPC, for those who do it without gRPC knowing.
-    ///
-    /// @param received counts the bytes of requests
-    /// @param answered counts the bytes of answers
-    record Served(HandlerRegistry services, LongConsumer received, LongConsumer answered) {
-        static final Served NOTHING = uncounted(new LateServices());
-
-        private static Served uncounted(HandlerRegistry services) {
-            return new Served(services, _ -> {}, _ -> {});
+        /// The routes of the peer port until `later` completes.
+        Pages router(CompletableFuture<Pages> later) {
+            Pages.Page others = switch (this) {
+                case REFUSE -> (_, reply) -> reply.accept(NOT_JOINED);
+                case WAIT ->
+                    (request, reply) -> {
+                        var _ = later.thenAccept(pages -> pages.serve(request, reply));
+                    };
+            };
+            return new Pages(Map.of("/version", VersionEndpoint.undecided(), "/", others));
         }
     }
 
     private DualPort(
             List<Address> addresses,
             List<Server> servers,
-            Lines lines,
+            ListenerContext lines,
             CompletableFuture<Pages> opened,
             LateServices services) {
         this.servers = servers;
@@ -171,17 +142,18 @@ public final class DualPort implements AutoCloseable {
         var opened = new CompletableFuture<Pages>();
         var services = new LateServices();
         var gate = new Gate(opened);
-        var lines = new Lines(
+        var lines = new ListenerContext(
                 gate,
                 () -> opened.getNow(null),
                 gate,
                 front,
                 times,
-                connections(),
-                connections(),
+                Connections.newGroup(),
+                Connections.newGroup(),
                 transport.limit(),
                 transport.handshakes(),
-                new Served(services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
+                new DirectServices(
+                        services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
                 transport.unsent());
         var bytes = new Bytes(metrics);
         var servers = listen(
@@ -209,18 +181,18 @@ public final class DualPort implements AutoCloseable {
             throws BindFailure {
         var opened = new CompletableFuture<Pages>();
         var services = new LateServices();
-        var first = Pages.early(early, opened);
-        var lines = new Lines(
+        var first = early.router(opened);
+        var lines = new ListenerContext(
                 new Gate(CompletableFuture.completedFuture(first)),
                 () -> opened.getNow(first),
                 new Gate(opened),
                 front,
                 times,
-                connections(),
-                connections(),
+                Connections.newGroup(),
+                Connections.newGroup(),
                 transport.membersLimit(),
                 transport.membersHandshakes(),
-                Served.uncounted(services),
+                DirectServices.uncounted(services),
                 transport.unsent());
         var servers = listen(
                 addresses,
@@ -229,17 +201,13 @@ public final class DualPort implements AutoCloseable {
         return new DualPort(addresses, servers, lines, opened, services);
     }
 
-    static ChannelGroup connections() {
-        return new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-    }
-
     /// All but the event loops.
     private static NettyServerBuilder builder(
             Transport transport,
             Address address,
             int maxMessageBytes,
             KeepAlive keepAlive,
-            Lines lines,
+            ListenerContext lines,
             LateServices services) {
         var credentials = InternalNettyServerCredentials.create(Sniffer.negotiator(lines, address.guard()));
         var channels = new ReflectiveChannelFactory<ServerChannel>(transport.channelType(address.socket()));
@@ -333,28 +301,10 @@ public final class DualPort implements AutoCloseable {
     public void close() {
         servers.forEach(Server::shutdown); // or who is cut off could come back, again and again
         // Without a word: gRPC would end each stream with a code by which clients think that they gave up themselves.
-        cutOffAll(grpc);
+        Connections.abortAll(grpc);
         servers.forEach(Server::shutdownNow);
         plain.close().awaitUninterruptibly();
         files.forEach(SocketFiles::remove);
-    }
-
-    /// Returns when none is left. Connections that were accepted before may still join meanwhile.
-    static void cutOffAll(ChannelGroup connections) {
-        while (!connections.isEmpty()) {
-            for (var connection : connections) {
-                connection.eventLoop().execute(() -> cutOff(connection));
-            }
-            var _ = connections.newCloseFuture().awaitUninterruptibly(POLL_MILLIS);
-        }
-    }
-
-    /// Past all handlers, which would say good-bye or wait.
-    static void cutOff(Channel connection) {
-        var first = connection.pipeline().firstContext();
-        if (first != null) {
-            var _ = first.close();
-        }
     }
 
     /// The services, which are made only after the port is bound. Shared.

@@ -10,7 +10,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
@@ -25,7 +24,7 @@ final class Entrance extends ByteToMessageDecoder {
 
     private final ServerTls tls;
     private final Guard.Clear clear;
-    private final DualPort.Lines lines;
+    private final ListenerContext lines;
     private final Speech speech;
     private final Inside inside;
     private final Deadline deadline;
@@ -40,7 +39,7 @@ final class Entrance extends ByteToMessageDecoder {
         ChannelHandler handler(@Nullable SSLSession session);
     }
 
-    private Entrance(ServerTls tls, Guard.Clear clear, DualPort.Lines lines, Speech speech, Inside inside) {
+    private Entrance(ServerTls tls, Guard.Clear clear, ListenerContext lines, Speech speech, Inside inside) {
         this.tls = tls;
         this.speech = speech;
         this.clear = clear;
@@ -50,7 +49,7 @@ final class Entrance extends ByteToMessageDecoder {
     }
 
     /// The first handler of a new connection.
-    static ChannelHandler of(Guard guard, DualPort.Lines lines, Speech speech, Inside inside) {
+    static ChannelHandler of(Guard guard, ListenerContext lines, Speech speech, Inside inside) {
         var tls = guard.tls();
         return tls == null ? inside.handler(null) : new Entrance(tls, guard.clear(), lines, speech, inside);
     }
@@ -98,15 +97,8 @@ final class Entrance extends ByteToMessageDecoder {
     }
 
     static void reject(Channel channel, Throwable why, @Nullable SSLSession session) {
-        LOG.info(Reasons.line(shown(channel), why, session));
+        LOG.info(Reasons.line(Connections.remoteAddress(channel), why, session));
         var _ = channel.close();
-    }
-
-    /// `address:port`.
-    static String shown(Channel channel) {
-        return channel.remoteAddress() instanceof InetSocketAddress address
-                ? io.netty.util.NetUtil.toSocketAddressString(address)
-                : String.valueOf(channel.remoteAddress());
     }
 
     @Override

@@ -266,7 +266,7 @@ final class HttpPipeline {
             request.release(); // the answer may take its time, or never come
             var malformed = request.decoderResult().cause();
             if (malformed != null) {
-                LOG.warning("rejected connection from \"" + Entrance.shown(ctx.channel()) + "\" (error \""
+                LOG.warning("rejected connection from \"" + Connections.remoteAddress(ctx.channel()) + "\" (error \""
                         + malformed.getMessage() + "\")");
                 write(ctx, refusal(malformed), HttpMethod.GET, false);
                 return;

@@ -27,17 +27,17 @@ public final class HttpPort implements AutoCloseable {
     private HttpPort(Transport transport, DualPort.Address address, PortTimes times) throws BindFailure {
         bound = address.socket();
         var gate = new Gate(opened);
-        var lines = new DualPort.Lines(
+        var lines = new ListenerContext(
                 gate,
                 () -> opened.getNow(null),
                 gate,
                 List::of,
                 times,
                 connections,
-                DualPort.connections(),
+                Connections.newGroup(),
                 transport.limit(),
                 transport.handshakes(),
-                DualPort.Served.NOTHING,
+                DirectServices.NONE,
                 transport.unsent());
         try {
             SocketFiles.prepare(bound);
@@ -68,7 +68,7 @@ public final class HttpPort implements AutoCloseable {
     }
 
     /// Makes way for HTTP's handlers.
-    private static ChannelHandler inside(DualPort.Lines lines) {
+    private static ChannelHandler inside(ListenerContext lines) {
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext ctx) {
@@ -86,10 +86,10 @@ public final class HttpPort implements AutoCloseable {
 
     /// Closes a connection that does not begin to say anything. Confined to the event loop.
     private static final class Beginning extends ChannelInboundHandlerAdapter {
-        private final DualPort.Lines lines;
+        private final ListenerContext lines;
         private final Deadline deadline;
 
-        Beginning(DualPort.Lines lines) {
+        Beginning(ListenerContext lines) {
             this.lines = lines;
             this.deadline = new Deadline(lines.times().firstBytesMillis());
         }

@@ -83,7 +83,7 @@ final class Outflow implements Wire {
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
-    Outflow(GrpcHttp2ConnectionHandler connection, DualPort.Lines lines, Calls calls) {
+    Outflow(GrpcHttp2ConnectionHandler connection, ListenerContext lines, Calls calls) {
         this.connection = connection;
         this.times = lines.times();
         this.counter = lines.served().answered();
@@ -341,7 +341,7 @@ final class Outflow implements Wire {
                 reset(here, stream, Http2Error.INTERNAL_ERROR);
             } else if (idleLooks > 2 * LOOKS) {
                 end();
-                DualPort.cutOff(here.channel());
+                Connections.abort(here.channel());
             }
         }
 

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// What other members read here, in the forms of etcd 3.3 and of what later releases added. Shared.
-final class PeerPages {
+public final class PeerPages {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final String PROMOTE = "/members/promote/";
     private static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
@@ -41,9 +41,12 @@ final class PeerPages {
         this.node = node;
     }
 
-    static Map<String, Pages.Page> of(Node node) {
+    /// The routes of the peer port, except those under `/raft`.
+    public static Pages router(Node node) {
         var pages = new PeerPages(node);
-        return Map.of(
+        return new Pages(Map.of(
+                "/version",
+                VersionEndpoint.forPeers(node),
                 "/members",
                 pages::members,
                 "/members/hashkv",
@@ -53,7 +56,7 @@ final class PeerPages {
                 "/leases",
                 pages::renew,
                 "/leases/internal",
-                pages::timeToLive);
+                pages::timeToLive));
     }
 
     private String clusterId() {

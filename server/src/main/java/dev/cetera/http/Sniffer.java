@@ -28,12 +28,12 @@ final class Sniffer extends ByteToMessageDecoder {
             InternalProtocolNegotiationEvent.getDefault().getClass();
 
     private final GrpcHttp2ConnectionHandler grpc;
-    private final DualPort.Lines lines;
+    private final ListenerContext lines;
     private final @Nullable SSLSession session;
     private final Deadline deadline;
     private boolean decided;
 
-    private Sniffer(GrpcHttp2ConnectionHandler grpc, DualPort.Lines lines, @Nullable SSLSession session) {
+    private Sniffer(GrpcHttp2ConnectionHandler grpc, ListenerContext lines, @Nullable SSLSession session) {
         this.grpc = grpc;
         this.lines = lines;
         this.session = session;
@@ -41,7 +41,7 @@ final class Sniffer extends ByteToMessageDecoder {
     }
 
     /// In the place of gRPC's own negotiator.
-    static ProtocolNegotiator negotiator(DualPort.Lines lines, Guard guard) {
+    static ProtocolNegotiator negotiator(ListenerContext lines, Guard guard) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override

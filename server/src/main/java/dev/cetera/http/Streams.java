@@ -33,7 +33,7 @@ final class Streams extends Http2FrameListenerDecorator implements Outflow.Calls
     private static final int MAX_SETTINGS = 10_000;
 
     private final GrpcHttp2ConnectionHandler connection;
-    private final DualPort.Lines lines;
+    private final ListenerContext lines;
     private final @Nullable SSLSession session;
     private final Outflow outflow;
     private final Attributes attributes;
@@ -48,7 +48,7 @@ final class Streams extends Http2FrameListenerDecorator implements Outflow.Calls
     Streams(
             Channel channel,
             GrpcHttp2ConnectionHandler connection,
-            DualPort.Lines lines,
+            ListenerContext lines,
             @Nullable SSLSession session) {
         super(connection.decoder().frameListener());
         this.outflow = new Outflow(connection, lines, this);

@@ -24,9 +24,6 @@ final class Arrivals {
 
     static final int MAX_OTHERS = 4_096;
 
-    /// Of each kind; one message of any size fits when no other of its kind waits.
-    static final long MAX_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
-
     /// Counted for every entry beside its data.
     private static final int ENTRY_BYTES = 64;
 
@@ -97,7 +94,7 @@ final class Arrivals {
         int most = proposes ? MAX_PROPOSALS : MAX_OTHERS;
         var bytes = byteCounter(message);
         // A leader that sends faster than its messages are worked off sends again, and nobody proposes again.
-        long mostBytes = proposes ? MAX_BYTES : mostOtherBytes;
+        long mostBytes = proposes ? Sizes.MAX_INBOUND_BYTES : mostOtherBytes;
         long size = bytes(message);
         if (count.incrementAndGet() > most) {
             count.decrementAndGet();

@@ -20,9 +20,9 @@ final class Gate<Q, A> implements ServerCallHandler<Q, A> {
     private final ServerCallHandler<Q, A> next;
     private final Node node;
     private final Asking asking;
-    private final Services.Certificates certificates;
+    private final CertificateAuth certificates;
 
-    private Gate(ServerCallHandler<Q, A> next, Node node, Asking asking, Services.Certificates certificates) {
+    private Gate(ServerCallHandler<Q, A> next, Node node, Asking asking, CertificateAuth certificates) {
         this.next = next;
         this.node = node;
         this.asking = asking;
@@ -30,8 +30,7 @@ final class Gate<Q, A> implements ServerCallHandler<Q, A> {
     }
 
     /// The same service with the gate before every method.
-    static ServerServiceDefinition service(
-            ServerServiceDefinition plain, Node node, Services.Certificates certificates) {
+    static ServerServiceDefinition service(ServerServiceDefinition plain, Node node, CertificateAuth certificates) {
         var guarded = ServerServiceDefinition.builder(plain.getServiceDescriptor());
         for (var method : plain.getMethods()) {
             guarded.addMethod(method(method, node, certificates));
@@ -40,7 +39,7 @@ final class Gate<Q, A> implements ServerCallHandler<Q, A> {
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> method(
-            ServerMethodDefinition<Q, A> plain, Node node, Services.Certificates certificates) {
+            ServerMethodDefinition<Q, A> plain, Node node, CertificateAuth certificates) {
         var asking = Asking.of(plain.getMethodDescriptor());
         var next = plain.getServerCallHandler();
         return asking == Asking.NEVER
@@ -53,7 +52,7 @@ final class Gate<Q, A> implements ServerCallHandler<Q, A> {
         if (asking.onlyWhenOn() && !node.asksWho()) {
             return next.startCall(call, headers);
         }
-        var proof = Proof.of(call, headers, node.asksWho() ? certificates : Services.Certificates.IGNORE);
+        var proof = Proof.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
         if (asking == Asking.LATER) {
             return next.startCall(Callers.proving(call, proof), headers);
         }

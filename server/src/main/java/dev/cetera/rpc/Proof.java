@@ -20,7 +20,7 @@ record Proof(@Nullable String token, @Nullable String name) {
 
     private static final Log LOG = Log.of("auth");
 
-    static Proof of(ServerCall<?, ?> call, Metadata headers, Services.Certificates certificates) {
+    static Proof of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificates) {
         var token = first(headers, Heeded.TOKEN);
         if (token == null) {
             token = first(headers, Heeded.AUTHORIZATION);
@@ -28,7 +28,7 @@ record Proof(@Nullable String token, @Nullable String name) {
         if (token != null) {
             return new Proof(token, null);
         }
-        if (certificates == Services.Certificates.IGNORE) {
+        if (certificates == CertificateAuth.IGNORE) {
             return NOTHING;
         }
         var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);

@@ -31,13 +31,6 @@ public final class Services extends HandlerRegistry {
     private final LongAdder unaryInFlight = new LongAdder();
     private final int limit;
 
-    /// Whether the names in clients' certificates are theirs.
-    public enum Certificates {
-        /// The port demands and checks certificates: a client is whom its certificate names.
-        NAME,
-        IGNORE
-    }
-
     /// All services of one member.
     ///
     /// @param others       those that are made elsewhere, the watch service above all
@@ -47,7 +40,7 @@ public final class Services extends HandlerRegistry {
             RpcLimits limits,
             Metrics metrics,
             List<ServerServiceDefinition> others,
-            Certificates certificates) {
+            CertificateAuth certificates) {
         this(
                 node,
                 limits,
@@ -59,7 +52,7 @@ public final class Services extends HandlerRegistry {
 
     /// As above; certificates are no matter.
     public Services(Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others) {
-        this(node, limits, metrics, others, Certificates.IGNORE);
+        this(node, limits, metrics, others, CertificateAuth.IGNORE);
     }
 
     /// As above.
@@ -67,7 +60,7 @@ public final class Services extends HandlerRegistry {
     /// @param senders run what may wait for the disk between two messages
     public Services(
             Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others, Executor senders) {
-        this(node, limits, metrics, others, senders, Certificates.IGNORE);
+        this(node, limits, metrics, others, senders, CertificateAuth.IGNORE);
     }
 
     private Services(
@@ -76,7 +69,7 @@ public final class Services extends HandlerRegistry {
             Metrics metrics,
             List<ServerServiceDefinition> others,
             Executor senders,
-            Certificates certificates) {
+            CertificateAuth certificates) {
         limit = limits.maxMessageBytes();
         var own = Stream.of(
                 new KvService(node, limits).definition(),

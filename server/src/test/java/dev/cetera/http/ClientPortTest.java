@@ -98,7 +98,7 @@ final class ClientPortTest {
             }
         };
         connections.add(early);
-        assertThat(CompletableFuture.runAsync(() -> DualPort.cutOffAll(connections)))
+        assertThat(CompletableFuture.runAsync(() -> Connections.abortAll(connections)))
                 .succeedsWithin(Duration.ofSeconds(20));
         assertThat(late.isOpen()).isFalse();
     }
@@ -440,7 +440,7 @@ final class ClientPortTest {
                         transport,
                         new DualPort.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0"),
                         new PortTimes(300, 60_000, 60_000))) {
-            port.serve(Pages.client(server.node, server.metrics, _ -> {}));
+            port.serve(OpsRoutes.client(server.node, server.metrics, _ -> {}));
             try (var socket = new Socket()) {
                 socket.setSoTimeout(30_000);
                 socket.connect(port.address());

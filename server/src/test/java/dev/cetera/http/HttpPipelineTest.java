@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 final class HttpPipelineTest {
     @Test
     void aRequestThatIsNeverAnsweredHoldsNoBuffer() {
-        var waiting = Pages.early(DualPort.Early.WAIT, new CompletableFuture<>());
+        var waiting = DualPort.Early.WAIT.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(
                 HttpPipeline.behindTheCodec(() -> waiting, List.of(), 60_000).toArray(ChannelHandler[]::new));
         var body = Unpooled.copiedBuffer(new byte[10]);
@@ -76,7 +76,7 @@ final class HttpPipelineTest {
 
     /// A connection to pages of which all but the version never come.
     private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> front) {
-        var pages = Pages.early(DualPort.Early.WAIT, new CompletableFuture<>());
+        var pages = DualPort.Early.WAIT.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(socket);
         HttpPipeline.behindTheCodec(() -> pages, front, 60_000).forEach(channel.pipeline()::addLast);
         channel.freezeTime();
@@ -121,7 +121,7 @@ final class HttpPipelineTest {
                 var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
             }
         };
-        var pages = Pages.early(DualPort.Early.REFUSE, new CompletableFuture<>());
+        var pages = DualPort.Early.REFUSE.router(new CompletableFuture<>());
         for (var front : List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new InTurn(), service))) {
             served.set(0);
             var channel = new EmbeddedChannel(new FullSocket());
@@ -170,7 +170,7 @@ final class HttpPipelineTest {
     /// Many clients ask by the minute, and would find their connection closed again and again.
     @Test
     void aConnectionStaysForMoreThanAMinuteBetweenRequests() {
-        var pages = Pages.early(DualPort.Early.REFUSE, new CompletableFuture<>());
+        var pages = DualPort.Early.REFUSE.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(
                 HttpPipeline.behindTheCodec(() -> pages, List.of(), 60_000).toArray(ChannelHandler[]::new));
         channel.freezeTime();

@@ -46,7 +46,7 @@ public final class PeerServer implements AutoCloseable {
     }
 
     public void serve() {
-        port.serve(new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), Pages.peer(node));
+        port.serve(new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), PeerPages.router(node));
     }
 
     public InetSocketAddress address() {

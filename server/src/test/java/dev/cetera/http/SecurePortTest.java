@@ -413,7 +413,7 @@ class SecurePortTest {
                         return new ServerCall.Listener<>() {};
                     }
                 }));
-        server.port.serve(registry, Pages.client(server.node, server.metrics, _ -> {}));
+        server.port.serve(registry, OpsRoutes.client(server.node, server.metrics, _ -> {}));
 
         assertThatThrownBy(() -> put(grpc(server, client))).hasMessageContaining("ABORTED");
 
@@ -516,17 +516,17 @@ class SecurePortTest {
     void nothingIsComputedForAHandshakeThatWasCutOffMeanwhile() throws Exception {
         var waiting = new ArrayDeque<Runnable>();
         var open = new Gate(CompletableFuture.completedFuture("open"));
-        var lines = new DualPort.Lines(
+        var lines = new ListenerContext(
                 open,
                 () -> null,
                 open,
                 List::of,
                 SHORT,
-                DualPort.connections(),
-                DualPort.connections(),
+                Connections.newGroup(),
+                Connections.newGroup(),
                 new ConnectionLimit(1),
                 waiting::add,
-                DualPort.Served.NOTHING,
+                DirectServices.NONE,
                 new AtomicLong());
         var guard = new Guard(ServerTls.open(demanding(), List.of(), ServerTls.Rules.NONE), Guard.Clear.REFUSED);
         var connection = new EmbeddedChannel(

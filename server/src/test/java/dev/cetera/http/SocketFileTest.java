@@ -49,7 +49,7 @@ class SocketFileTest {
         var address = new DualPort.Address(transport.file(file().toString()), "localhost:2379");
         var port = DualPort.forClients(
                 transport, List.of(address), 1000, new KeepAlive(0, 0, 0), metrics, List::of, PortTimes.DEFAULT);
-        port.serve(new Services(node, TestServer.LIMITS, metrics, List.of()), Pages.client(node, metrics, _ -> {}));
+        port.serve(new Services(node, TestServer.LIMITS, metrics, List.of()), OpsRoutes.client(node, metrics, _ -> {}));
         return port;
     }
 

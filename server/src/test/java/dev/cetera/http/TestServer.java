@@ -69,7 +69,7 @@ public final class TestServer implements AutoCloseable {
                 front,
                 times);
         services = new Services(node, limits, metrics, others);
-        port.serve(services, Pages.client(node, metrics, _ -> {}));
+        port.serve(services, OpsRoutes.client(node, metrics, _ -> {}));
         channel = NettyChannelBuilder.forAddress(address()).usePlaintext().build();
     }
 

@@ -17,7 +17,7 @@ class ArrivalsTest {
     private final Arrivals arrivals = new Arrivals(
             1,
             () -> new Membership(List.of(), Set.of(9L), null),
-            Arrivals.MAX_BYTES,
+            Sizes.MAX_INBOUND_BYTES,
             1_000,
             2_000,
             backendIsBehind::get);
@@ -55,11 +55,11 @@ class ArrivalsTest {
 
     @Test
     void bytesAreBoundedAndOneMessageOfAnySizeFits() {
-        int half = (int) (Arrivals.MAX_BYTES / 2);
+        int half = (int) (Sizes.MAX_INBOUND_BYTES / 2);
         assertThat(arrivals.admit(append(half))).isTrue();
         assertThat(arrivals.admit(append(half))).isFalse();
         arrivals.release(append(half));
-        var huge = append((int) Arrivals.MAX_BYTES + 1);
+        var huge = append((int) Sizes.MAX_INBOUND_BYTES + 1);
         assertThat(arrivals.admit(huge)).isTrue();
         assertThat(arrivals.admit(heartbeat(2))).isFalse();
         arrivals.release(huge);

@@ -103,7 +103,7 @@ final class GateTest {
         var service = ServerServiceDefinition.builder("etcdserverpb.KV")
                 .addMethod(PUT, handler)
                 .build();
-        var gated = Gate.service(service, node, Services.Certificates.IGNORE);
+        var gated = Gate.service(service, node, CertificateAuth.IGNORE);
         return (ServerCallHandler<InputStream, PutResponse>)
                 gated.getMethods().iterator().next().getServerCallHandler();
     }

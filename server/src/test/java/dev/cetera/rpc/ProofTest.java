@@ -2,7 +2,6 @@ package dev.cetera.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.rpc.Services.Certificates;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Wish;
 import io.grpc.Attributes;
@@ -94,12 +93,12 @@ class ProofTest {
     @Test
     void aTokenIsTakenAsItComesAndUnderEitherName() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(Proof.of(call, with("token", "a.1", "authorization", "b.2"), Certificates.NAME)
+        assertThat(Proof.of(call, with("token", "a.1", "authorization", "b.2"), CertificateAuth.NAME)
                         .token())
                 .isEqualTo("a.1");
-        assertThat(Proof.of(call, with("authorization", "Bearer b.2"), Certificates.NAME))
+        assertThat(Proof.of(call, with("authorization", "Bearer b.2"), CertificateAuth.NAME))
                 .isEqualTo(new Proof("Bearer b.2", null));
-        assertThat(Proof.of(call, with("token", "first", "token", "second"), Certificates.NAME)
+        assertThat(Proof.of(call, with("token", "first", "token", "second"), CertificateAuth.NAME)
                         .token())
                 .isEqualTo("first");
     }
@@ -107,25 +106,26 @@ class ProofTest {
     @Test
     void withoutATokenTheCertificateNamesTheClient() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(Proof.of(call, with(), Certificates.NAME)).isEqualTo(new Proof(null, "root"));
-        assertThat(Proof.of(call, with(), Certificates.IGNORE)).isEqualTo(Proof.NOTHING);
-        assertThat(Proof.of(new Call(null), with(), Certificates.NAME)).isEqualTo(Proof.NOTHING);
+        assertThat(Proof.of(call, with(), CertificateAuth.NAME)).isEqualTo(new Proof(null, "root"));
+        assertThat(Proof.of(call, with(), CertificateAuth.IGNORE)).isEqualTo(Proof.NOTHING);
+        assertThat(Proof.of(new Call(null), with(), CertificateAuth.NAME)).isEqualTo(Proof.NOTHING);
     }
 
     /// As Go reads them, in the order of the certificate.
     @Test
     void ofSeveralCommonNamesTheLastNamesTheClient(@TempDir Path directory) {
         var signed = new TestAuthority(directory, "ca").sign("several", Wish.of("first,CN=second"));
-        assertThat(Proof.of(new Call(signed.x509()), with(), Certificates.NAME)).isEqualTo(new Proof(null, "second"));
+        assertThat(Proof.of(new Call(signed.x509()), with(), CertificateAuth.NAME))
+                .isEqualTo(new Proof(null, "second"));
     }
 
     /// CVE-2018-16886: whoever came through the gateway was taken for whom the gateway's certificate names.
     @Test
     void cve2018_16886TheGatewaysCertificateNamesNobody() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(Proof.of(call, with("grpcgateway-accept", "*/*"), Certificates.NAME))
+        assertThat(Proof.of(call, with("grpcgateway-accept", "*/*"), CertificateAuth.NAME))
                 .isEqualTo(Proof.NOTHING);
-        assertThat(Proof.of(call, with("grpcgateway-accept", "*/*", "authorization", "a.1"), Certificates.NAME))
+        assertThat(Proof.of(call, with("grpcgateway-accept", "*/*", "authorization", "a.1"), CertificateAuth.NAME))
                 .isEqualTo(new Proof("a.1", null));
     }
 }

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.cluster.Membership;
+import dev.cetera.http.OpsRoutes;
 import dev.cetera.http.Pages;
+import dev.cetera.http.PeerPages;
 import dev.cetera.http.Transport;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
 import dev.cetera.metrics.Metrics;
@@ -63,7 +65,7 @@ final class HttpTargets {
     private HttpTargets() {}
 
     static FuzzTarget client() {
-        var pages = Pages.client(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
+        var pages = OpsRoutes.client(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
         var seed = request("GET /health", "", "")
                 + request("GET /version?x=y", "", "")
                 + request("PUT /config/local/log", "", "{\"Level\":\"DEBUG\"}")
@@ -73,7 +75,7 @@ final class HttpTargets {
     }
 
     static FuzzTarget peer() {
-        var pages = Pages.peer(FakeMember.of(null));
+        var pages = PeerPages.router(FakeMember.of(null));
         var peers = new PeerTransport(
                 Transport.best(),
                 ClientTls.withoutFiles(),
