@@ -23,9 +23,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Users, roles, and what they may do. Blocking, as [KV] is.
 public final class Auth {
-    private final Calls calls;
+    private final CallInvoker calls;
 
-    Auth(Calls calls) {
+    Auth(CallInvoker calls) {
         this.calls = calls;
     }
 
@@ -73,63 +73,63 @@ public final class Auth {
 
     /// All requests need a user with rights from now on; there must be a user `root` with the role `root`.
     public DoneResponse enable() {
-        return Calls.await(async().enable());
+        return CallInvoker.await(async().enable());
     }
 
     public DoneResponse disable() {
-        return Calls.await(async().disable());
+        return CallInvoker.await(async().disable());
     }
 
     public DoneResponse addUser(String name, String password) {
-        return Calls.await(async().addUser(name, password));
+        return CallInvoker.await(async().addUser(name, password));
     }
 
     public UserResponse user(String name) {
-        return Calls.await(async().user(name));
+        return CallInvoker.await(async().user(name));
     }
 
     public NamesResponse users() {
-        return Calls.await(async().users());
+        return CallInvoker.await(async().users());
     }
 
     public DoneResponse deleteUser(String name) {
-        return Calls.await(async().deleteUser(name));
+        return CallInvoker.await(async().deleteUser(name));
     }
 
     public DoneResponse changePassword(String name, String password) {
-        return Calls.await(async().changePassword(name, password));
+        return CallInvoker.await(async().changePassword(name, password));
     }
 
     public DoneResponse grantRole(String user, String role) {
-        return Calls.await(async().grantRole(user, role));
+        return CallInvoker.await(async().grantRole(user, role));
     }
 
     public DoneResponse revokeRole(String user, String role) {
-        return Calls.await(async().revokeRole(user, role));
+        return CallInvoker.await(async().revokeRole(user, role));
     }
 
     public DoneResponse addRole(String name) {
-        return Calls.await(async().addRole(name));
+        return CallInvoker.await(async().addRole(name));
     }
 
     public RoleResponse role(String name) {
-        return Calls.await(async().role(name));
+        return CallInvoker.await(async().role(name));
     }
 
     public NamesResponse roles() {
-        return Calls.await(async().roles());
+        return CallInvoker.await(async().roles());
     }
 
     public DoneResponse deleteRole(String name) {
-        return Calls.await(async().deleteRole(name));
+        return CallInvoker.await(async().deleteRole(name));
     }
 
     public DoneResponse grantPermission(String role, Permission permission) {
-        return Calls.await(async().grantPermission(role, permission));
+        return CallInvoker.await(async().grantPermission(role, permission));
     }
 
     public DoneResponse revokePermission(String role, KeyRange keys) {
-        return Calls.await(async().revokePermission(role, keys));
+        return CallInvoker.await(async().revokePermission(role, keys));
     }
 
     /// The same with futures.

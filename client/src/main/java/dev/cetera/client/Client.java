@@ -38,27 +38,27 @@ public final class Client implements AutoCloseable {
 
     private final ClientConfig config;
     private final Transport transport;
-    private final Calls calls;
+    private final CallInvoker calls;
     /// Tells the application's listeners.
     private final Executor listeners;
     private final KV kv;
     private final Lease lease;
-    private final KeepAlives keepAlives;
+    private final KeepAliveManager keepAlives;
     private final Watch watch;
     /// What members have published and is no endpoint; each is told of once.
     private final Set<String> leftOut = ConcurrentHashMap.newKeySet();
 
-    /// @param pool for the [Threads] that run everything but what [ClientConfig#executor] is for
+    /// @param pool for the [ClientExecutor] that run everything but what [ClientConfig#executor] is for
     Client(ClientConfig config, Executor pool) {
         this.config = config;
-        this.transport = new Transport(settings(config, new Threads(pool)));
+        this.transport = new Transport(settings(config, new ClientExecutor(pool)));
         var timeout = config.timeout();
         var defaults = timeout.isZero() ? CallSettings.DEFAULTS : CallSettings.DEFAULTS.withTimeout(timeout);
-        this.calls = new Calls(transport, defaults);
-        var streams = new Calls(transport, CallSettings.DEFAULTS);
+        this.calls = new CallInvoker(transport, defaults);
+        var streams = new CallInvoker(transport, CallSettings.DEFAULTS);
         this.kv = KV.over(new RemoteKV(calls));
         this.listeners = config.executor().orElse(Runnable::run);
-        this.keepAlives = new KeepAlives(streams, listeners);
+        this.keepAlives = new KeepAliveManager(streams, listeners);
         this.lease = new Lease(calls, keepAlives);
         this.watch = new Watch(streams, listeners);
     }
@@ -78,7 +78,7 @@ public final class Client implements AutoCloseable {
     /// @throws DeadlineException if what was waited for took longer than the dial timeout
     /// @throws EtcdException if the login is refused, or the cluster is too old
     public static Client connect(ClientConfig config) {
-        var client = new Client(config, Threads.asNeeded());
+        var client = new Client(config, ClientExecutor.asNeeded());
         try {
             client.dial();
         } catch (RuntimeException | Error e) {
@@ -153,7 +153,7 @@ public final class Client implements AutoCloseable {
     /// Goes on with the endpoints that the members say they have. What they say and is none is left out, as are
     /// learners, which refuse most requests.
     public List<String> syncEndpoints() {
-        return Calls.await(syncing());
+        return CallInvoker.await(syncing());
     }
 
     /// Another login, on connections of its own.
@@ -195,8 +195,8 @@ public final class Client implements AutoCloseable {
     }
 
     /// The calls of this client over a channel of the user's own.
-    Calls over(Channel channel, CallOptions options) {
-        return new Calls(transport.over(channel, options), calls.settings());
+    CallInvoker over(Channel channel, CallOptions options) {
+        return new CallInvoker(transport.over(channel, options), calls.settings());
     }
 
     Executor listeners() {
@@ -330,7 +330,7 @@ public final class Client implements AutoCloseable {
                 config.limits().receiveBytes(),
                 own,
                 config.metadata(),
-                (method, endpoint, code, nanos, attempts) -> Serial.run(
+                (method, endpoint, code, nanos, attempts) -> SerialExecutor.run(
                         () -> config.observer().ended(method, endpoint, code, Duration.ofNanos(nanos), attempts)));
     }
 

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Who is a member. Blocking, as [KV] is.
 public final class Cluster {
-    private final Calls calls;
+    private final CallInvoker calls;
 
-    Cluster(Calls calls) {
+    Cluster(CallInvoker calls) {
         this.calls = calls;
     }
 
@@ -59,29 +59,29 @@ public final class Cluster {
     }
 
     public ListResponse list() {
-        return Calls.await(async().list());
+        return CallInvoker.await(async().list());
     }
 
     public AddResponse add(List<String> peerUrls) {
-        return Calls.await(async().add(peerUrls, Role.VOTER));
+        return CallInvoker.await(async().add(peerUrls, Role.VOTER));
     }
 
     /// Needs a cluster that has learners.
     public AddResponse addLearner(List<String> peerUrls) {
-        return Calls.await(async().add(peerUrls, Role.LEARNER));
+        return CallInvoker.await(async().add(peerUrls, Role.LEARNER));
     }
 
     public ListResponse remove(long id) {
-        return Calls.await(async().remove(id));
+        return CallInvoker.await(async().remove(id));
     }
 
     public ListResponse update(long id, List<String> peerUrls) {
-        return Calls.await(async().update(id, peerUrls));
+        return CallInvoker.await(async().update(id, peerUrls));
     }
 
     /// Needs a cluster that has learners.
     public ListResponse promote(long id) {
-        return Calls.await(async().promote(id));
+        return CallInvoker.await(async().promote(id));
     }
 
     /// The same with futures.

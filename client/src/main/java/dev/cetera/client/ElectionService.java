@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 
 /// The members' election service: they do the waiting. Blocking, as [KV] is.
 public final class ElectionService {
-    private final Calls calls;
+    private final CallInvoker calls;
 
-    ElectionService(Calls calls) {
+    ElectionService(CallInvoker calls) {
         this.calls = calls;
     }
 
@@ -44,20 +44,20 @@ public final class ElectionService {
     ///
     /// @param lease the office goes when this does
     public CampaignResponse campaign(Key name, long lease, Value proclamation) {
-        return Calls.await(async().campaign(name, lease, proclamation));
+        return CallInvoker.await(async().campaign(name, lease, proclamation));
     }
 
     public DoneResponse proclaim(LeaderKey leader, Value proclamation) {
-        return Calls.await(async().proclaim(leader, proclamation));
+        return CallInvoker.await(async().proclaim(leader, proclamation));
     }
 
     /// Refused with "election: no leader" if there is none.
     public LeaderResponse leader(Key name) {
-        return Calls.await(async().leader(name));
+        return CallInvoker.await(async().leader(name));
     }
 
     public DoneResponse resign(LeaderKey leader) {
-        return Calls.await(async().resign(leader));
+        return CallInvoker.await(async().resign(leader));
     }
 
     /// Tells of the leader there is, and then of each new leader and proclamation, by one thread at a time. Goes

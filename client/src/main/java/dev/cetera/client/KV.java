@@ -49,7 +49,7 @@ public final class KV {
     }
 
     public GetResponse get(Op.Get get) {
-        return Calls.await(async.get(get));
+        return CallInvoker.await(async.get(get));
     }
 
     public PutResponse put(String key, String value) {
@@ -65,7 +65,7 @@ public final class KV {
     }
 
     public PutResponse put(Op.Put put) {
-        return Calls.await(async.put(put));
+        return CallInvoker.await(async.put(put));
     }
 
     public DeleteResponse delete(String key) {
@@ -85,11 +85,11 @@ public final class KV {
     }
 
     public DeleteResponse delete(Op.Delete delete) {
-        return Calls.await(async.delete(delete));
+        return CallInvoker.await(async.delete(delete));
     }
 
     public TxnResponse commit(Txn txn) {
-        return Calls.await(async.commit(txn));
+        return CallInvoker.await(async.commit(txn));
     }
 
     /// Gives up all history before `revision`.
@@ -98,11 +98,11 @@ public final class KV {
     }
 
     public CompactResponse compact(long revision, CompactOption option) {
-        return Calls.await(async.compact(revision, option));
+        return CallInvoker.await(async.compact(revision, option));
     }
 
     /// Any operation.
     public OpResponse run(Op op) {
-        return Calls.await(async.run(op));
+        return CallInvoker.await(async.run(op));
     }
 }

@@ -18,14 +18,14 @@ final class KeepAliveOnce extends Awaited<Lease.KeepAliveResponse>
     private static final int MAX_ATTEMPTS = 100;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    private final Calls calls;
+    private final CallInvoker calls;
     private final long id;
     private final long beganNanos = System.nanoTime();
     private volatile @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
     private int attempts;
     private int logins;
 
-    KeepAliveOnce(Calls calls, long id) {
+    KeepAliveOnce(CallInvoker calls, long id) {
         this.calls = calls;
         this.id = id;
     }
@@ -91,7 +91,7 @@ final class KeepAliveOnce extends Awaited<Lease.KeepAliveResponse>
                 : EtcdException.from(failure);
         boolean mayPass = why.code() == Code.UNAVAILABLE
                 || why.code() == Code.INTERNAL
-                || (calls.hadStaleToken(failure) && logins++ < Calls.MAX_LOGINS);
+                || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
         if (!mayPass || attempts >= MAX_ATTEMPTS) {
             fail(why);
         } else {

@@ -56,7 +56,7 @@ public final class KeyView implements AutoCloseable {
     static KeyView open(KV kv, Watch watch, KeyRange keys) {
         var view = new KeyView(kv, watch, keys);
         try {
-            view.take(Calls.await(view.list()));
+            view.take(CallInvoker.await(view.list()));
         } catch (RuntimeException e) {
             view.close();
             throw e;
@@ -148,16 +148,16 @@ public final class KeyView implements AutoCloseable {
     }
 
     /// @param revision of all the content; 0 before the first page
-    private record Listed(NavigableMap<Key, KeyValue> content, long revision) {}
+    private record Listing(NavigableMap<Key, KeyValue> content, long revision) {}
 
-    private CompletableFuture<Listed> list() {
-        var result = new Pending<Listed>();
-        list(keys, new Listed(new TreeMap<>(), 0), result);
+    private CompletableFuture<Listing> list() {
+        var result = new Pending<Listing>();
+        list(keys, new Listing(new TreeMap<>(), 0), result);
         return result;
     }
 
     /// Page by page at the revision of the first, as long as the view is wanted.
-    private void list(KeyRange from, Listed before, Pending<Listed> result) {
+    private void list(KeyRange from, Listing before, Pending<Listing> result) {
         if (isClosed()) {
             result.fail(new CanceledException(EtcdException.Fate.NOT_APPLIED));
             return;
@@ -169,7 +169,7 @@ public final class KeyView implements AutoCloseable {
                     var all = before.content;
                     page.kvs().forEach(each -> all.put(each.key(), each));
                     var now =
-                            new Listed(all, before.revision == 0 ? page.header().revision() : before.revision);
+                            new Listing(all, before.revision == 0 ? page.header().revision() : before.revision);
                     if (page.more() && !page.kvs().isEmpty()) {
                         list(new KeyRange(all.lastKey().next(), keys.end()), now, result);
                     } else {
@@ -179,14 +179,14 @@ public final class KeyView implements AutoCloseable {
                 failure -> {
                     if (failure instanceof RefusedException why && why.is(Refusal.COMPACTED)) {
                         // The first page's revision may be gone before the last page is read: from the start.
-                        list(keys, new Listed(new TreeMap<>(), 0), result);
+                        list(keys, new Listing(new TreeMap<>(), 0), result);
                     } else {
                         result.fail(failure);
                     }
                 });
     }
 
-    private void take(Listed listed) {
+    private void take(Listing listed) {
         List<WatchEvent> differences;
         lock.lock();
         try {
@@ -206,7 +206,7 @@ public final class KeyView implements AutoCloseable {
                         .withStartRevision(listed.revision + 1)
                         .withProgress()
                         .requiringLeader();
-                watching = watch.listen(keys, option, new Changes(), Runnable::run);
+                watching = watch.listen(keys, option, new ChangeListener(), Runnable::run);
             }
         } finally {
             lock.unlock();
@@ -216,16 +216,16 @@ public final class KeyView implements AutoCloseable {
     /// After the history was compacted away. Goes on until it is done, refused, or nobody wants it any more.
     private void listAgain() {
         var listed = list();
-        var unused = listed.whenComplete((done, failure) -> Serial.run(() -> takeAgain(listed)));
+        var unused = listed.whenComplete((done, failure) -> SerialExecutor.run(() -> takeAgain(listed)));
     }
 
     /// @param listed is done
-    private void takeAgain(CompletableFuture<Listed> listed) {
+    private void takeAgain(CompletableFuture<Listing> listed) {
         if (isClosed()) {
             return;
         }
         try {
-            take(Calls.await(listed));
+            take(CallInvoker.await(listed));
         } catch (EtcdException e) {
             if (e.mayPass()) {
                 watch.later(this::listAgain, PAUSE);
@@ -270,11 +270,11 @@ public final class KeyView implements AutoCloseable {
     /// What one listener throws keeps nothing from the others.
     private void tell(List<WatchEvent> events) {
         if (!events.isEmpty()) {
-            listeners.forEach(listener -> Serial.run(() -> listener.accept(events)));
+            listeners.forEach(listener -> SerialExecutor.run(() -> listener.accept(events)));
         }
     }
 
-    private final class Changes implements WatchListener {
+    private final class ChangeListener implements WatchListener {
         @Override
         public void onBatch(WatchBatch batch) {
             lock.lock();

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest, LeaderResponse> {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final Calls calls;
+    private final CallInvoker calls;
     private final Key name;
     private final Consumer<ElectionService.LeaderResponse> listener;
-    private final Serial serial;
+    private final SerialExecutor serial;
     private final Notice<EtcdException> ended = new Notice<>();
     private volatile boolean closed;
     private @Nullable StreamCall<LeaderRequest, LeaderResponse> stream;
@@ -29,11 +29,11 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
     /// Since the last answer.
     private int logins;
 
-    LeaderStream(Calls calls, Key name, Consumer<ElectionService.LeaderResponse> listener) {
+    LeaderStream(CallInvoker calls, Key name, Consumer<ElectionService.LeaderResponse> listener) {
         this.calls = calls;
         this.name = name;
         this.listener = listener;
-        this.serial = new Serial(calls.transport().executor());
+        this.serial = new SerialExecutor(calls.transport().executor());
     }
 
     LeaderStream begin() {
@@ -92,7 +92,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
             return;
         }
         var why = failure == null ? null : EtcdException.from(failure);
-        if (why == null || mayPass(why) || (calls.hadStaleToken(failure) && logins++ < Calls.MAX_LOGINS)) {
+        if (why == null || mayPass(why) || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS)) {
             calls.transport().afterPause(() -> serial.execute(() -> open(gone)), PAUSE_NANOS);
         } else {
             ended.give(why);

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 
 /// Leases: keys attached to one go when it is revoked or not kept alive. Blocking, as [KV] is.
 public final class Lease {
-    private final Calls calls;
-    private final KeepAlives keepAlives;
+    private final CallInvoker calls;
+    private final KeepAliveManager keepAlives;
 
-    Lease(Calls calls, KeepAlives keepAlives) {
+    Lease(CallInvoker calls, KeepAliveManager keepAlives) {
         this.calls = calls;
         this.keepAlives = keepAlives;
     }
@@ -76,18 +76,18 @@ public final class Lease {
     ///
     /// @param ttl at least a second; fractions count as a whole one
     public GrantResponse grant(Duration ttl) {
-        return Calls.await(async().grant(ttl));
+        return CallInvoker.await(async().grant(ttl));
     }
 
     /// Grants a lease with a given id.
     ///
     /// @param id not 0; refused if there is such a lease
     public GrantResponse grant(Duration ttl, long id) {
-        return Calls.await(async().grant(ttl, id));
+        return CallInvoker.await(async().grant(ttl, id));
     }
 
     public RevokeResponse revoke(long id) {
-        return Calls.await(async().revoke(id));
+        return CallInvoker.await(async().revoke(id));
     }
 
     public TimeToLiveResponse timeToLive(long id) {
@@ -95,16 +95,16 @@ public final class Lease {
     }
 
     public TimeToLiveResponse timeToLive(long id, Keys keys) {
-        return Calls.await(async().timeToLive(id, keys));
+        return CallInvoker.await(async().timeToLive(id, keys));
     }
 
     public LeasesResponse leases() {
-        return Calls.await(async().leases());
+        return CallInvoker.await(async().leases());
     }
 
     /// Renews once; refused with "requested lease not found" if it is gone.
     public KeepAliveResponse keepAliveOnce(long id) {
-        return Calls.await(async().keepAliveOnce(id));
+        return CallInvoker.await(async().keepAliveOnce(id));
     }
 
     /// Renews a lease until it is closed or lost. `granted` tells from when the lease has lived, so that its

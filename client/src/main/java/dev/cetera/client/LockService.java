@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// The members' lock service: they do the waiting. Blocking, as [KV] is.
 public final class LockService {
-    private final Calls calls;
+    private final CallInvoker calls;
 
-    LockService(Calls calls) {
+    LockService(CallInvoker calls) {
         this.calls = calls;
     }
 
@@ -35,11 +35,11 @@ public final class LockService {
     ///
     /// @param lease the lock goes when this does
     public LockResponse lock(Key name, long lease) {
-        return Calls.await(async().lock(name, lease));
+        return CallInvoker.await(async().lock(name, lease));
     }
 
     public UnlockResponse unlock(Key key) {
-        return Calls.await(async().unlock(key));
+        return CallInvoker.await(async().unlock(key));
     }
 
     /// The same with futures.

@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 /// Work on members. What concerns one member takes its endpoint, which must be one of the client's. Blocking,
 /// as [KV] is.
 public final class Maintenance {
-    private final Calls calls;
+    private final CallInvoker calls;
 
-    Maintenance(Calls calls) {
+    Maintenance(CallInvoker calls) {
         this.calls = calls;
     }
 
@@ -85,41 +85,41 @@ public final class Maintenance {
     }
 
     public AlarmsResponse alarms() {
-        return Calls.await(async().alarms());
+        return CallInvoker.await(async().alarms());
     }
 
     /// Turns an alarm off; id 0 and kind `NONE` mean all.
     public AlarmsResponse disarm(Alarm alarm) {
-        return Calls.await(async().disarm(alarm));
+        return CallInvoker.await(async().disarm(alarm));
     }
 
     /// Raises an alarm, as members do; for trials.
     public AlarmsResponse raise(Alarm alarm) {
-        return Calls.await(async().raise(alarm));
+        return CallInvoker.await(async().raise(alarm));
     }
 
     public StatusResponse status(String endpoint) {
-        return Calls.await(async().status(endpoint));
+        return CallInvoker.await(async().status(endpoint));
     }
 
     public DoneResponse defragment(String endpoint) {
-        return Calls.await(async().defragment(endpoint));
+        return CallInvoker.await(async().defragment(endpoint));
     }
 
     public HashResponse hash(String endpoint) {
-        return Calls.await(async().hash(endpoint));
+        return CallInvoker.await(async().hash(endpoint));
     }
 
     /// The hash of keys and values.
     ///
     /// @param revision 0 for the present one
     public HashKvResponse hashKv(String endpoint, long revision) {
-        return Calls.await(async().hashKv(endpoint, revision));
+        return CallInvoker.await(async().hashKv(endpoint, revision));
     }
 
     /// Must be asked of the leader.
     public DoneResponse moveLeader(String endpoint, long toMember) {
-        return Calls.await(async().moveLeader(endpoint, toMember));
+        return CallInvoker.await(async().moveLeader(endpoint, toMember));
     }
 
     /// The whole database of some member, as a file, with a checksum of 32 bytes behind it. A time limit is

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /// The members' own keys and values.
-record RemoteKV(Calls calls) implements AsyncKV {
+record RemoteKV(CallInvoker calls) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
         return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), Repeat.ALWAYS, Protos::got);

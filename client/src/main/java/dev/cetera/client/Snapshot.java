@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot extends InputStream {
     private static final int MAX_ATTEMPTS = 100;
 
-    private final BlockingQueue<Piece> pieces = new LinkedBlockingQueue<>();
-    private final Calls calls;
+    private final BlockingQueue<Chunk> pieces = new LinkedBlockingQueue<>();
+    private final CallInvoker calls;
     private volatile @Nullable StreamCall<SnapshotRequest, SnapshotResponse> stream;
     private volatile boolean canceled;
     private volatile boolean begun;
@@ -34,14 +34,14 @@ public final class Snapshot extends InputStream {
     private boolean ended;
 
     /// Bytes, or an end: in peace, or with a reason.
-    private record Piece(
+    private record Chunk(
             ByteString bytes, boolean last, @Nullable EtcdException why) {}
 
-    private Snapshot(Calls calls) {
+    private Snapshot(CallInvoker calls) {
         this.calls = calls;
     }
 
-    static Snapshot open(Calls calls) {
+    static Snapshot open(CallInvoker calls) {
         var snapshot = new Snapshot(calls);
         snapshot.ask(null);
         return snapshot;
@@ -49,7 +49,7 @@ public final class Snapshot extends InputStream {
 
     private void ask(@Nullable StreamCall<?, ?> failed) {
         attempts++;
-        stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failed, new Answers());
+        stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failed, new ResponseListener());
     }
 
     /// Bytes that will still come, as of what has been read; -1 before anything has come. The member doesn't
@@ -99,7 +99,7 @@ public final class Snapshot extends InputStream {
             if (ended) {
                 return false;
             }
-            Piece piece;
+            Chunk piece;
             try {
                 piece = pieces.take();
             } catch (InterruptedException e) {
@@ -131,7 +131,7 @@ public final class Snapshot extends InputStream {
         }
     }
 
-    private final class Answers implements StreamCall.Listener<SnapshotRequest, SnapshotResponse> {
+    private final class ResponseListener implements StreamCall.Listener<SnapshotRequest, SnapshotResponse> {
         @Override
         public void opened(StreamCall<SnapshotRequest, SnapshotResponse> opened, String endpoint) {
             opened.request(1);
@@ -143,22 +143,22 @@ public final class Snapshot extends InputStream {
         public void message(StreamCall<SnapshotRequest, SnapshotResponse> from, SnapshotResponse answer) {
             begun = true;
             remaining = answer.getRemainingBytes();
-            pieces.add(new Piece(answer.getBlob(), false, null));
+            pieces.add(new Chunk(answer.getBlob(), false, null));
         }
 
         @Override
         public void closed(StreamCall<SnapshotRequest, SnapshotResponse> gone, @Nullable CallFailure failure) {
             if (failure == null) {
-                pieces.add(new Piece(ByteString.EMPTY, true, null));
+                pieces.add(new Chunk(ByteString.EMPTY, true, null));
                 return;
             }
             var why = EtcdException.from(failure);
             boolean mayPass =
-                    why.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < Calls.MAX_LOGINS);
+                    why.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
             if (mayPass && !begun && attempts < MAX_ATTEMPTS && !canceled) {
                 ask(gone);
             } else {
-                pieces.add(new Piece(ByteString.EMPTY, true, why));
+                pieces.add(new Chunk(ByteString.EMPTY, true, why));
             }
         }
     }

@@ -23,7 +23,7 @@ public final class Stubs {
 
     public static Lease lease(LeaseGrpc.LeaseStub stub, Client client) {
         var calls = calls(stub, client);
-        return new Lease(calls, new KeepAlives(calls.untimed(), client.listeners()));
+        return new Lease(calls, new KeepAliveManager(calls.untimed(), client.listeners()));
     }
 
     public static Watch watch(WatchGrpc.WatchStub stub, Client client) {
@@ -38,7 +38,7 @@ public final class Stubs {
         return new Maintenance(calls(stub, client));
     }
 
-    private static Calls calls(AbstractStub<?> stub, Client client) {
+    private static CallInvoker calls(AbstractStub<?> stub, Client client) {
         return client.over(stub.getChannel(), stub.getCallOptions());
     }
 }

@@ -9,13 +9,13 @@ import java.util.concurrent.Flow;
 /// on whatever becomes of members and connections, missing nothing and telling nothing twice, until it is
 /// closed, the history that it needs is compacted, or it is refused. All of one client share a stream.
 public final class Watch {
-    private final Calls calls;
+    private final CallInvoker calls;
     private final Executor listeners;
-    private final ConcurrentHashMap<WatchOption.Leader, WatchHub> hubs = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> hubs = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     /// @param listeners runs what they are told
-    Watch(Calls calls, Executor listeners) {
+    Watch(CallInvoker calls, Executor listeners) {
         this.calls = calls;
         this.listeners = listeners;
     }
@@ -28,7 +28,7 @@ public final class Watch {
     /// The same on another executor than the client was given. `Runnable::run` stands for threads of the client's
     /// own: for a listener that others wait for, however busy the application is.
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
-        var delivery = new Delivery(serial(executor), listener);
+        var delivery = new WatchListenerDispatcher(serial(executor), listener);
         var watcher = new Watcher(hub(option), keys, option, delivery);
         delivery.begin(watcher);
         return watcher;
@@ -41,7 +41,7 @@ public final class Watch {
     public WatchIterator open(KeyRange keys, WatchOption option) {
         var iterator = begin(keys, option);
         try {
-            Calls.await(iterator.watching().created());
+            CallInvoker.await(iterator.watching().created());
         } catch (CompactedException e) {
             return iterator; // its first batch says so
         } catch (EtcdException e) {
@@ -73,8 +73,8 @@ public final class Watch {
         calls.transport().afterPause(task, wait.toNanos());
     }
 
-    private Serial serial(Executor executor) {
-        return new Serial(calls.transport().executor(), executor);
+    private SerialExecutor serial(Executor executor) {
+        return new SerialExecutor(calls.transport().executor(), executor);
     }
 
     private Watcher started(Watcher watcher) {
@@ -82,10 +82,10 @@ public final class Watch {
         return watcher;
     }
 
-    private WatchHub hub(WatchOption option) {
+    private WatchMultiplexer hub(WatchOption option) {
         var hub = hubs.computeIfAbsent(
                 option.leader(),
-                leader -> new WatchHub(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
+                leader -> new WatchMultiplexer(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
         if (closed) {
             hub.close();
         }
@@ -94,6 +94,6 @@ public final class Watch {
 
     void close() {
         closed = true;
-        hubs.values().forEach(WatchHub::close);
+        hubs.values().forEach(WatchMultiplexer::close);
     }
 }

@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 /// Between a watcher and a subscriber, by the rules of [Flow]. Confined to its serial executor.
 final class WatchSubscription implements Flow.Subscription {
     private final Flow.Subscriber<? super WatchBatch> subscriber;
-    private final Serial serial;
+    private final SerialExecutor serial;
     private volatile @Nullable Watcher watcher;
     private volatile boolean canceled;
     private long demand;
     private boolean subscribed;
     private boolean ended;
 
-    WatchSubscription(Flow.Subscriber<? super WatchBatch> subscriber, Serial serial) {
+    WatchSubscription(Flow.Subscriber<? super WatchBatch> subscriber, SerialExecutor serial) {
         this.subscriber = subscriber;
         this.serial = serial;
     }

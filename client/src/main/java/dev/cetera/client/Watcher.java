@@ -22,11 +22,11 @@ final class Watcher implements Watching {
     /// What a batch costs beyond its keys and values.
     private static final long BATCH_BYTES = 256;
 
-    private final WatchHub hub;
+    private final WatchMultiplexer hub;
     private final KeyRange keys;
     private final WatchOption option;
     private final Runnable signal;
-    private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
+    private final Queue<QueuedBatch> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final CompletableFuture<Header> created = new CompletableFuture<>();
     private volatile boolean released;
@@ -42,10 +42,10 @@ final class Watcher implements Watching {
     /// How many batches, or ends, still lack their signal: one may fail for want of memory.
     private int unsignaled;
 
-    private record Waiting(WatchBatch batch, long bytes) {}
+    private record QueuedBatch(WatchBatch batch, long bytes) {}
 
     /// @param signal is run, by any thread, once for each batch that is new to [#poll], and for the [#end]
-    Watcher(WatchHub hub, KeyRange keys, WatchOption option, Runnable signal) {
+    Watcher(WatchMultiplexer hub, KeyRange keys, WatchOption option, Runnable signal) {
         this.hub = hub;
         this.keys = keys;
         this.option = option;
@@ -176,7 +176,7 @@ final class Watcher implements Watching {
         if (released) {
             return false;
         }
-        queue.add(new Waiting(batch, bytes));
+        queue.add(new QueuedBatch(batch, bytes));
         nextRevision = next;
         boolean full = queuedBytes.addAndGet(bytes) > HIGH_BYTES;
         if (full) {

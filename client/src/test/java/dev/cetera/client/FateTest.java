@@ -135,7 +135,7 @@ class FateTest {
                         MoveLeaderRequest.getDefaultInstance(),
                         Repeat.ALWAYS,
                         Function.identity());
-        assertThatThrownBy(() -> Calls.await(answer))
+        assertThatThrownBy(() -> CallInvoker.await(answer))
                 .isInstanceOfSatisfying(
                         RefusedException.class,
                         refused -> assertThat(refused.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));

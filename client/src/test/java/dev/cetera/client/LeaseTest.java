@@ -301,7 +301,7 @@ class LeaseTest {
         var calls = evidence.closing(Client.connect(member.endpoint()))
                 .over(ClientInterceptors.intercept(channel, new FirstEndUntold()), CallOptions.DEFAULT);
         long asked = System.nanoTime() - TimeUnit.SECONDS.toNanos(5);
-        new KeepAlives(calls, Runnable::run).keep(5, asked, 12, why -> {});
+        new KeepAliveManager(calls, Runnable::run).keep(5, asked, 12, why -> {});
         Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
     }
 

@@ -62,13 +62,13 @@ class RepeatTest {
 
     private @Nullable Client client;
 
-    private record Parts(Calls calls, String endpoint) {
+    private record Parts(CallInvoker calls, String endpoint) {
         AsyncKV kv() {
             return new RemoteKV(calls);
         }
 
         Lease.Async lease() {
-            return new Lease(calls, new KeepAlives(calls, Runnable::run)).async();
+            return new Lease(calls, new KeepAliveManager(calls, Runnable::run)).async();
         }
 
         Cluster.Async cluster() {

@@ -93,7 +93,7 @@ class WatchTest {
         var noMemory = new AtomicBoolean(true);
         var told = new Semaphore(0);
         var watcher =
-                new Watcher(new WatchHub(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
+                new Watcher(new WatchMultiplexer(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
                     if (noMemory.compareAndSet(true, false)) {
                         throw new OutOfMemoryError("as the test wants it");
                     }
@@ -126,7 +126,7 @@ class WatchTest {
                 .build();
         evidence.closing(channel::shutdownNow);
         var calls = client.over(ClientInterceptors.intercept(channel, new SecondTooLarge()), CallOptions.DEFAULT);
-        new Watcher(new WatchHub(calls), KEYS, WatchOption.DEFAULTS, () -> {}).begin();
+        new Watcher(new WatchMultiplexer(calls), KEYS, WatchOption.DEFAULTS, () -> {}).begin();
         var stream = next();
         create(stream);
         stream.send(created(0, 10));

@@ -14,11 +14,11 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// @param pool lets no task wait for another
 /// @param later runs what is put off, after a pause
-record Threads(Executor pool, Executor later) implements Executor {
+record ClientExecutor(Executor pool, Executor later) implements Executor {
     private static final long IDLE_SECONDS = 10;
     private static final long PAUSE_MILLIS = 20;
 
-    Threads(Executor pool) {
+    ClientExecutor(Executor pool) {
         this(pool, CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run));
         later.execute(() -> {}); // so that the JVM's timer has its thread before there is none to be had
     }

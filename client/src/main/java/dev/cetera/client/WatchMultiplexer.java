@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// would.
 ///
 /// Confined to its serial executor, except what it hands on to it.
-final class WatchHub {
+final class WatchMultiplexer {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /// After what may well happen again, a refused token, a member with too much to do, or an answer that there
@@ -37,8 +37,8 @@ final class WatchHub {
     private static final List<String> OLD_TOKENS =
             List.of("etcdserver: revision of auth store is old", Refusal.USER_EMPTY.text());
 
-    private final Calls calls;
-    private final Serial serial;
+    private final CallInvoker calls;
+    private final SerialExecutor serial;
 
     private final Set<Watcher> watchers = new LinkedHashSet<>();
     private final Map<Long, Watcher> byId = new HashMap<>();
@@ -51,9 +51,9 @@ final class WatchHub {
     private boolean closed;
     private long pauseNanos = FIRST_PAUSE_NANOS;
 
-    WatchHub(Calls calls) {
+    WatchMultiplexer(CallInvoker calls) {
         this.calls = calls;
-        this.serial = new Serial(calls.transport().executor());
+        this.serial = new SerialExecutor(calls.transport().executor());
     }
 
     void add(Watcher watcher) {
@@ -109,7 +109,7 @@ final class WatchHub {
         wanted.add(watcher);
         if (stream == null) {
             if (!pausing) {
-                stream = calls.open(WatchGrpc.getWatchMethod(), failed, new Answers());
+                stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
             }
         } else {
             makeNext();
@@ -176,7 +176,7 @@ final class WatchHub {
         var header = Protos.header(answer.getHeader());
         boolean full;
         if (answer.getEventsCount() > 0 || answer.getFragment()) {
-            var events = answer.getEventsList().stream().map(WatchHub::event).toList();
+            var events = answer.getEventsList().stream().map(WatchMultiplexer::event).toList();
             full = watcher.take(header, events, answer.getSerializedSize(), answer.getFragment());
         } else {
             full = watcher.progress(header);
@@ -285,7 +285,7 @@ final class WatchHub {
     private void openAgain() {
         pausing = false;
         if (stream == null && !wanted.isEmpty() && !closed) {
-            stream = calls.open(WatchGrpc.getWatchMethod(), failed, new Answers());
+            stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
         }
     }
 
@@ -316,7 +316,7 @@ final class WatchHub {
                 event.hasPrevKv() ? Optional.of(Protos.keyValue(event.getPrevKv())) : Optional.empty());
     }
 
-    private final class Answers implements StreamCall.Listener<WatchRequest, WatchResponse> {
+    private final class ResponseListener implements StreamCall.Listener<WatchRequest, WatchResponse> {
         @Override
         public void opened(StreamCall<WatchRequest, WatchResponse> opened, String endpoint) {
             opened.request(1);

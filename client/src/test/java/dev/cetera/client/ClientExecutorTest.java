@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// What becomes of tasks when the system has nothing to spare.
-class ThreadsTest {
+class ClientExecutorTest {
     @Test
     void aTaskRunsThoughThereWasNoThreadForItNorMemoryToPutItOff() {
         var refusals = new AtomicInteger(2);
-        var threads = new Threads(
+        var threads = new ClientExecutor(
                 task -> {
                     if (refusals.getAndDecrement() > 0) {
                         throw new OutOfMemoryError("unable to create native thread");

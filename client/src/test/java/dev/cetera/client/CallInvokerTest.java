@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Which requests are sent again, to whom, and how they fail.
-class CallsTest {
+class CallInvokerTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @RegisterExtension
@@ -277,7 +277,7 @@ class CallsTest {
         });
         var config =
                 Client.builder().endpoints("127.0.0.1:1").login("root", "right").config();
-        var client = evidence.closing(new Client(config, Threads.asNeeded()));
+        var client = evidence.closing(new Client(config, ClientExecutor.asNeeded()));
         var kv = KV.over(new RemoteKV(client.over(channel, CallOptions.DEFAULT)));
         Context.ROOT.withValue(Context.key("of"), "a request").run(() -> kv.get("k"));
         assertThat(contexts).containsEntry("etcdserverpb.Auth/Authenticate", Context.ROOT);

@@ -14,28 +14,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The transport together with what a view of the client asks for in each of its calls.
-record Calls(Transport transport, CallSettings settings) {
+record CallInvoker(Transport transport, CallSettings settings) {
     /// How often in a row a stream is opened again for want of a good token: a member may refuse each.
     static final int MAX_LOGINS = 3;
 
-    Calls within(Duration timeout) {
+    CallInvoker within(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("a time limit of " + timeout);
         }
-        return new Calls(transport, settings.withTimeout(timeout));
+        return new CallInvoker(transport, settings.withTimeout(timeout));
     }
 
     /// For streams, which last.
-    Calls untimed() {
-        return new Calls(transport, new CallSettings(null, settings.metadata(), settings.endpoint()));
+    CallInvoker untimed() {
+        return new CallInvoker(transport, new CallSettings(null, settings.metadata(), settings.endpoint()));
     }
 
-    Calls at(String endpoint) {
-        return new Calls(transport, settings.at(endpoint));
+    CallInvoker at(String endpoint) {
+        return new CallInvoker(transport, settings.at(endpoint));
     }
 
-    Calls requiringLeader() {
-        return new Calls(transport, settings.withMetadata("hasleader", "true"));
+    CallInvoker requiringLeader() {
+        return new CallInvoker(transport, settings.withMetadata("hasleader", "true"));
     }
 
     <Q, A, R> CompletableFuture<R> call(

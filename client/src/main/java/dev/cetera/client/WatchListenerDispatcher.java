@@ -4,12 +4,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Brings what a watcher has to its listener. Each batch is a task, so that a busy watch has its turns as others
 /// do.
-final class Delivery implements Runnable {
-    private final Serial serial;
+final class WatchListenerDispatcher implements Runnable {
+    private final SerialExecutor serial;
     private final WatchListener listener;
     private volatile @Nullable Watcher watcher;
 
-    Delivery(Serial serial, WatchListener listener) {
+    WatchListenerDispatcher(SerialExecutor serial, WatchListener listener) {
         this.serial = serial;
         this.listener = listener;
     }

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// whoever hears `onLost` hears it before a member can let the lease go, unless this process stood still, or the
 /// application had no thread to hear it on.
 ///
-/// Confined to its serial executor, except [Held]'s answers to the user.
-final class KeepAlives {
+/// Confined to its serial executor, except [KeptLease]'s answers to the user.
+final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -35,13 +35,13 @@ final class KeepAlives {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final Calls calls;
+    private final CallInvoker calls;
     private final Executor listeners;
-    private final Serial serial;
+    private final SerialExecutor serial;
     /// In the order in which they are renewed when several are due: whichever is added again becomes the last.
-    private final Set<Held> held = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
+    private final Set<KeptLease> held = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
     /// Renewals that were sent over the stream and not answered, oldest first.
-    private final ArrayList<Sent> sent = new ArrayList<>();
+    private final ArrayList<InFlightRenewal> sent = new ArrayList<>();
 
     private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
     private @Nullable StreamCall<?, ?> failed;
@@ -56,22 +56,22 @@ final class KeepAlives {
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long openAgainNanos = System.nanoTime();
 
-    private record Sent(Held lease, long nanos) {}
+    private record InFlightRenewal(KeptLease lease, long nanos) {}
 
     /// @param listeners runs what they are told, and nothing that another lease needs
-    KeepAlives(Calls calls, Executor listeners) {
+    KeepAliveManager(CallInvoker calls, Executor listeners) {
         this.calls = calls.requiringLeader();
         this.listeners = listeners;
-        this.serial = new Serial(calls.transport().executor());
+        this.serial = new SerialExecutor(calls.transport().executor());
         calls.transport().whenClosed(this::close);
     }
 
     KeepAlive keep(long id, long askedNanos, long ttlSeconds, LeaseListener listener) {
-        return added(new Held(id, listener, askedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
+        return added(new KeptLease(id, listener, askedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
     }
 
     KeepAlive keep(long id, LeaseListener listener) {
-        var fresh = new Held(id, listener, System.nanoTime(), FIRST_RENEWAL_NANOS);
+        var fresh = new KeptLease(id, listener, System.nanoTime(), FIRST_RENEWAL_NANOS);
         fresh.dueNanos = System.nanoTime();
         return added(fresh);
     }
@@ -80,7 +80,7 @@ final class KeepAlives {
         serial.execute(this::loseAll);
     }
 
-    private KeepAlive added(Held fresh) {
+    private KeepAlive added(KeptLease fresh) {
         serial.execute(() -> {
             if (closed) {
                 lose(fresh, new ClosedException(EtcdException.Fate.UNKNOWN));
@@ -125,7 +125,7 @@ final class KeepAlives {
         if (stream == null) {
             if (openAgainNanos - now <= 0) {
                 begunNanos = now;
-                stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, new Answers());
+                stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, new ResponseListener());
             }
         } else if (isLate(now)) {
             giveUp(stream);
@@ -138,7 +138,7 @@ final class KeepAlives {
     /// ask for another costs nothing.
     private boolean isLate(long now) {
         return open
-                ? sent.stream().anyMatch(renewal -> now - renewal.nanos > renewal.lease.patienceNanos())
+                ? sent.stream().anyMatch(renewal -> now - renewal.nanos > renewal.lease.responseTimeoutNanos())
                 : now - begunNanos > MAX_ANSWER_NANOS;
     }
 
@@ -151,7 +151,7 @@ final class KeepAlives {
     private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> over, long now) {
         for (var lease : held) {
             if (!lease.asked && lease.dueNanos - now <= 0) {
-                sent.add(new Sent(lease, System.nanoTime()));
+                sent.add(new InFlightRenewal(lease, System.nanoTime()));
                 lease.asked = true;
                 over.send(LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
             }
@@ -161,7 +161,7 @@ final class KeepAlives {
     private void answered(LeaseKeepAliveResponse answer) {
         pauseNanos = FIRST_PAUSE_NANOS;
         failed = null;
-        for (Iterator<Sent> each = sent.iterator(); each.hasNext(); ) {
+        for (Iterator<InFlightRenewal> each = sent.iterator(); each.hasNext(); ) {
             var renewal = each.next();
             if (renewal.lease.id == answer.getID()) {
                 each.remove();
@@ -171,7 +171,7 @@ final class KeepAlives {
         }
     }
 
-    private void renewed(Sent renewal, LeaseKeepAliveResponse answer) {
+    private void renewed(InFlightRenewal renewal, LeaseKeepAliveResponse answer) {
         var lease = renewal.lease;
         lease.asked = false;
         if (!held.contains(lease)) {
@@ -211,7 +211,7 @@ final class KeepAlives {
         pauseNanos = Math.min(2 * pauseNanos, LAST_PAUSE_NANOS);
     }
 
-    private void lose(Held lease, EtcdException why) {
+    private void lose(KeptLease lease, EtcdException why) {
         lease.aliveUntilNanos = System.nanoTime() - 1;
         // Not behind a listener that is busy: whoever looks at the future or asks isAlive() must not wait for it.
         // And not here, where all other leases would wait for what the user does then.
@@ -228,7 +228,7 @@ final class KeepAlives {
         held.remove(lease); // only now: if there was no memory to tell of it, the next tick does
     }
 
-    private final class Answers implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
+    private final class ResponseListener implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
         @Override
         public void opened(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {
             opened.request(1);
@@ -259,10 +259,10 @@ final class KeepAlives {
     }
 
     /// One lease. `dueNanos` and `asked` belong to the serial executor, the volatile fields to all.
-    private final class Held implements KeepAlive {
+    private final class KeptLease implements KeepAlive {
         private final long id;
         private final LeaseListener listener;
-        private final Serial delivery;
+        private final SerialExecutor delivery;
         private final Notice<EtcdException> lost = new Notice<>();
         private volatile long aliveUntilNanos;
         private volatile boolean released;
@@ -270,10 +270,10 @@ final class KeepAlives {
         private long dueNanos;
         private boolean asked;
 
-        Held(long id, LeaseListener listener, long fromNanos, long ttlNanos) {
+        KeptLease(long id, LeaseListener listener, long fromNanos, long ttlNanos) {
             this.id = id;
             this.listener = listener;
-            this.delivery = new Serial(calls.transport().executor(), listeners);
+            this.delivery = new SerialExecutor(calls.transport().executor(), listeners);
             live(fromNanos, ttlNanos);
         }
 
@@ -284,7 +284,7 @@ final class KeepAlives {
         }
 
         /// How long an answer may take; leaves time to ask others before all is over.
-        private long patienceNanos() {
+        private long responseTimeoutNanos() {
             return Math.min(ttlNanos / 6, MAX_ANSWER_NANOS);
         }
 

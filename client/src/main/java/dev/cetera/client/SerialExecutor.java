@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// each turn over, so it holds up nobody if the executor makes it wait for room, or do the tasks itself. A turn
 /// that is refused runs there too, as does one that was dropped with the executor's queue, when the next task
 /// comes.
-final class Serial implements Executor {
+final class SerialExecutor implements Executor {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 
     /// After so long a turn ends, since others may wait for the same thread.
@@ -32,12 +32,12 @@ final class Serial implements Executor {
     private final Runnable next = this::begin;
 
     /// On the client's own threads.
-    Serial(Executor own) {
+    SerialExecutor(Executor own) {
         this(own, Runnable::run);
     }
 
     /// @param own has a thread for every task
-    Serial(Executor own, Executor given) {
+    SerialExecutor(Executor own, Executor given) {
         this.own = own;
         this.given = given;
     }
