@@ -4,7 +4,7 @@ import dev.cetera.client.transport.CallFailure;
 import dev.cetera.client.transport.CallSettings;
 import dev.cetera.client.transport.Repeat;
 import dev.cetera.client.transport.StreamCall;
-import dev.cetera.client.transport.Timed;
+import dev.cetera.client.transport.TimedResponseMapper;
 import dev.cetera.client.transport.Transport;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
@@ -43,7 +43,7 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return transport.call(method, request, repeat, settings, answer, EtcdException::from);
     }
 
-    <Q, A, R> CompletableFuture<R> timed(MethodDescriptor<Q, A> method, Q request, Repeat repeat, Timed<A, R> answer) {
+    <Q, A, R> CompletableFuture<R> timed(MethodDescriptor<Q, A> method, Q request, Repeat repeat, TimedResponseMapper<A, R> answer) {
         return transport.timed(method, request, repeat, settings, answer, EtcdException::from);
     }
 

@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import dev.cetera.client.transport.Address;
 import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import dev.cetera.client.transport.Security;
 import dev.cetera.client.transport.Settings;
 import dev.cetera.client.transport.Transport;
@@ -281,7 +281,7 @@ public final class Client implements AutoCloseable {
     }
 
     private CompletableFuture<List<String>> syncing() {
-        return Pending.of(cluster().within(Duration.ofSeconds(5)).async().list(), list -> {
+        return ChainedFuture.of(cluster().within(Duration.ofSeconds(5)).async().list(), list -> {
             var urls = list.members().stream()
                     .filter(member -> member.role() == Cluster.Role.VOTER)
                     .flatMap(member -> member.clientUrls().stream())

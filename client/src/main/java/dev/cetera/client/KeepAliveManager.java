@@ -5,7 +5,7 @@ import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.Notice;
+import dev.cetera.client.transport.ReadOnlyFuture;
 import dev.cetera.client.transport.StreamCall;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -263,7 +263,7 @@ final class KeepAliveManager {
         private final long id;
         private final LeaseListener listener;
         private final SerialExecutor delivery;
-        private final Notice<EtcdException> lost = new Notice<>();
+        private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
         private volatile long aliveUntilNanos;
         private volatile boolean released;
         private long ttlNanos;

@@ -4,8 +4,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseGrpc;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.client.transport.Awaited;
 import dev.cetera.client.transport.CallFailure;
+import dev.cetera.client.transport.CallFuture;
 import dev.cetera.client.transport.StreamCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One renewal, over a stream of its own, asked again of another member as long as only the way there or the token
 /// fails.
-final class KeepAliveOnce extends Awaited<Lease.KeepAliveResponse>
+final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
         implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
     private static final int MAX_ATTEMPTS = 100;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);

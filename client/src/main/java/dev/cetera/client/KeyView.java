@@ -2,8 +2,8 @@ package dev.cetera.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
-import dev.cetera.client.transport.Notice;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
+import dev.cetera.client.transport.ReadOnlyFuture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class KeyView implements AutoCloseable {
     private final Watch watch;
     private final KeyRange keys;
     private final List<Consumer<List<WatchEvent>>> listeners = new CopyOnWriteArrayList<>();
-    private final Notice<EtcdException> ended = new Notice<>();
+    private final ReadOnlyFuture<EtcdException> ended = new ReadOnlyFuture<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition moved = lock.newCondition();
 
@@ -151,13 +151,13 @@ public final class KeyView implements AutoCloseable {
     private record Listing(NavigableMap<Key, KeyValue> content, long revision) {}
 
     private CompletableFuture<Listing> list() {
-        var result = new Pending<Listing>();
+        var result = new ChainedFuture<Listing>();
         list(keys, new Listing(new TreeMap<>(), 0), result);
         return result;
     }
 
     /// Page by page at the revision of the first, as long as the view is wanted.
-    private void list(KeyRange from, Listing before, Pending<Listing> result) {
+    private void list(KeyRange from, Listing before, ChainedFuture<Listing> result) {
         if (isClosed()) {
             result.fail(new CanceledException(EtcdException.Fate.NOT_APPLIED));
             return;

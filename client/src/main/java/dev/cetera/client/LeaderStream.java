@@ -4,7 +4,7 @@ import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3electionpb.LeaderRequest;
 import dev.cetera.api.v3electionpb.LeaderResponse;
 import dev.cetera.client.transport.CallFailure;
-import dev.cetera.client.transport.Notice;
+import dev.cetera.client.transport.ReadOnlyFuture;
 import dev.cetera.client.transport.StreamCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +22,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
     private final Key name;
     private final Consumer<ElectionService.LeaderResponse> listener;
     private final SerialExecutor serial;
-    private final Notice<EtcdException> ended = new Notice<>();
+    private final ReadOnlyFuture<EtcdException> ended = new ReadOnlyFuture<>();
     private volatile boolean closed;
     private @Nullable StreamCall<LeaderRequest, LeaderResponse> stream;
     private @Nullable KeyValue last;

@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import dev.cetera.client.transport.Repeat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -144,7 +144,7 @@ public final class Maintenance {
             if (alarm.memberId() != 0 || alarm.kind() != AlarmKind.NONE) {
                 return alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm, Repeat.ALWAYS);
             }
-            var result = new Pending<AlarmsResponse>();
+            var result = new ChainedFuture<AlarmsResponse>();
             result.then(
                     alarms(),
                     raised -> disarm(raised.alarms(), new AlarmsResponse(raised.header(), List.of()), result));
@@ -152,7 +152,7 @@ public final class Maintenance {
         }
 
         /// One after the other, as then there is never more than one request to give up.
-        private void disarm(List<Alarm> left, AlarmsResponse before, Pending<AlarmsResponse> result) {
+        private void disarm(List<Alarm> left, AlarmsResponse before, ChainedFuture<AlarmsResponse> result) {
             if (left.isEmpty()) {
                 result.succeed(before);
                 return;

@@ -6,7 +6,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.KeepAlive;
 import dev.cetera.client.RefusedException;
-import dev.cetera.client.transport.Notice;
+import dev.cetera.client.transport.ReadOnlyFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +24,7 @@ public final class Session implements AutoCloseable {
     private final KeepAlive lease;
     private final PlaceLeases places;
     private final AtomicBoolean losing = new AtomicBoolean();
-    private final Notice<EtcdException> lost = new Notice<>();
+    private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
 
     private Session(Client client, Duration ttl, KeepAlive lease) {
         this.client = client;

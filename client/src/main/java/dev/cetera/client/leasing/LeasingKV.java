@@ -19,7 +19,7 @@ import dev.cetera.client.OpResponse;
 import dev.cetera.client.PutResponse;
 import dev.cetera.client.Txn;
 import dev.cetera.client.TxnResponse;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -45,7 +45,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
     }
 
     private static CompletableFuture<GetResponse> asked(AsyncKV members, Tenure tenure, Op.Get get) {
-        return Pending.of(members.get(get), answer -> {
+        return ChainedFuture.of(members.get(get), answer -> {
             tenure.owned().saw(answer.header());
             return answer;
         });
@@ -68,7 +68,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
                 .then(Op.get(key), tenure.claim(key))
                 .otherwise(get, Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
         var limit = Limit.of(limitNanos);
-        var reading = new Pending<GetResponse>();
+        var reading = new ChainedFuture<GetResponse>();
         reading.then(all.commit(txn), answer -> reading.succeed(acquired(tenure, get, answer)), failure -> {
             tenure.owned().notAcquired(key);
             if (isFinal(failure)) {
@@ -139,7 +139,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
             return CompletableFuture.completedFuture(known);
         }
         if (Scope.of(txn).isEmpty()) {
-            return Pending.of(all.commit(txn), answer -> {
+            return ChainedFuture.of(all.commit(txn), answer -> {
                 tenure.owned().saw(answer.header());
                 return answer;
             });

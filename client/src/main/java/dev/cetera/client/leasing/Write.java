@@ -17,7 +17,7 @@ import dev.cetera.client.TxnResponse;
 import dev.cetera.client.WatchBatch;
 import dev.cetera.client.WatchListener;
 import dev.cetera.client.WatchOption;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class Write<T extends OpResponse> {
     private final Op op;
     private final Scope scope;
     private final Function<TxnResponse, T> answer;
-    private final Pending<T> result = new Pending<>();
+    private final ChainedFuture<T> result = new ChainedFuture<>();
     private long listed;
 
     /// @param answer what the caller gets of a transaction whose first response is that to `op`

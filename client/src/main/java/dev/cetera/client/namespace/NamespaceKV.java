@@ -13,7 +13,7 @@ import dev.cetera.client.OpResponse;
 import dev.cetera.client.PutResponse;
 import dev.cetera.client.Txn;
 import dev.cetera.client.TxnResponse;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,22 +22,22 @@ import java.util.concurrent.CompletableFuture;
 record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        return Pending.of(all.get(outer(get)), this::inner);
+        return ChainedFuture.of(all.get(outer(get)), this::inner);
     }
 
     @Override
     public CompletableFuture<PutResponse> put(Op.Put put) {
-        return Pending.of(all.put(outer(put)), this::inner);
+        return ChainedFuture.of(all.put(outer(put)), this::inner);
     }
 
     @Override
     public CompletableFuture<DeleteResponse> delete(Op.Delete delete) {
-        return Pending.of(all.delete(outer(delete)), this::inner);
+        return ChainedFuture.of(all.delete(outer(delete)), this::inner);
     }
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        return Pending.of(all.commit(outer(txn)), this::inner);
+        return ChainedFuture.of(all.commit(outer(txn)), this::inner);
     }
 
     @Override

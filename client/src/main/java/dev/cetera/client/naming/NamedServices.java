@@ -61,6 +61,6 @@ public final class NamedServices extends NameResolverProvider {
             throw new IllegalArgumentException("the target " + target + " names no service: etcd:///service");
         }
         var offload = args.getOffloadExecutor();
-        return new Followed(client, path.substring(1), offload == null ? ForkJoinPool.commonPool() : offload);
+        return new ServiceNameResolver(client, path.substring(1), offload == null ? ForkJoinPool.commonPool() : offload);
     }
 }

@@ -12,7 +12,7 @@ import dev.cetera.client.OpResponse;
 import dev.cetera.client.PutResponse;
 import dev.cetera.client.Txn;
 import dev.cetera.client.TxnResponse;
-import dev.cetera.client.transport.Pending;
+import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -67,13 +67,13 @@ public final class OrderedKV implements AsyncKV {
 
     /// @param least what was seen before the request began, which it must not fall behind
     private <T extends OpResponse> CompletableFuture<T> ordered(Supplier<CompletableFuture<T>> request, long least) {
-        var result = new Pending<T>();
+        var result = new ChainedFuture<T>();
         attempt(1, request, least, result);
         return result;
     }
 
     private <T extends OpResponse> void attempt(
-            int number, Supplier<CompletableFuture<T>> request, long least, Pending<T> result) {
+            int number, Supplier<CompletableFuture<T>> request, long least, ChainedFuture<T> result) {
         result.then(request.get(), answer -> {
             long revision = answer.header().revision();
             if (revision >= least) {

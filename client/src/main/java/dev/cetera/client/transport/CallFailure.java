@@ -77,7 +77,7 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
 
     /// Whether the member refused no more than the token, so that another may help.
     public boolean isStaleToken() {
-        return Tokens.isStale(text());
+        return AuthTokenCache.isStale(text());
     }
 
     public String text() {

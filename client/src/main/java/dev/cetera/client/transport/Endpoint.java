@@ -35,8 +35,8 @@ final class Endpoint {
     private static final MethodDescriptor<byte[], byte[]> HEALTH = MethodDescriptor.<byte[], byte[]>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName("grpc.health.v1.Health/Check")
-            .setRequestMarshaller(new Bytes())
-            .setResponseMarshaller(new Bytes())
+            .setRequestMarshaller(new OpaqueMarshaller())
+            .setResponseMarshaller(new OpaqueMarshaller())
             .build();
 
     private final Address address;
@@ -362,7 +362,7 @@ final class Endpoint {
     }
 
     /// Messages that nobody looks into.
-    private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
+    private static final class OpaqueMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
             return new ByteArrayInputStream(value);

@@ -46,11 +46,11 @@ public final class Security {
             KeyManager[] keys = certificate == null || key == null
                     ? null
                     : new KeyManager[] {
-                        new OwnKey(new Reloaded<>(
+                        new ClientKeyManager(new ReloadingValue<>(
                                 List.of(certificate, key), () -> identity(Pem.certificates(certificate), Pem.key(key))))
                     };
             var files = authorities == null ? List.<Path>of() : List.of(authorities);
-            var trust = new Trusting(checks == Checks.NONE ? null : new Reloaded<>(files, () -> trusting(authorities)));
+            var trust = new ServerTrustManager(checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)));
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -118,14 +118,14 @@ public final class Security {
     }
 
     /// What files say, as long as they say something that can be used. Guarded by its lock.
-    private static final class Reloaded<T> {
+    private static final class ReloadingValue<T> {
         private final List<Path> files;
         private final Loader<T> loader;
         private final ReentrantLock lock = new ReentrantLock();
         private List<FileTime> times;
         private T current;
 
-        Reloaded(List<Path> files, Loader<T> loader) {
+        ReloadingValue(List<Path> files, Loader<T> loader) {
             this.files = files;
             this.loader = loader;
             try {
@@ -162,11 +162,11 @@ public final class Security {
     }
 
     /// Shows this side's only certificate to whoever asks.
-    private static final class OwnKey extends X509ExtendedKeyManager {
+    private static final class ClientKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "client";
-        private final Reloaded<Identity> identity;
+        private final ReloadingValue<Identity> identity;
 
-        OwnKey(Reloaded<Identity> identity) {
+        ClientKeyManager(ReloadingValue<Identity> identity) {
             this.identity = identity;
         }
 
@@ -209,15 +209,15 @@ public final class Security {
     }
 
     /// Trusts whom the authorities vouch for; everybody if there are none.
-    private static final class Trusting extends X509ExtendedTrustManager {
+    private static final class ServerTrustManager extends X509ExtendedTrustManager {
         /// The kind of name in a certificate that stands for a host.
         private static final int DNS_NAME = 2;
         /// Where a key's usages tell whether it is for signatures.
         private static final int DIGITAL_SIGNATURE = 0;
 
-        private final @Nullable Reloaded<X509ExtendedTrustManager> authorities;
+        private final @Nullable ReloadingValue<X509ExtendedTrustManager> authorities;
 
-        Trusting(@Nullable Reloaded<X509ExtendedTrustManager> authorities) {
+        ServerTrustManager(@Nullable ReloadingValue<X509ExtendedTrustManager> authorities) {
             this.authorities = authorities;
         }
 

@@ -142,7 +142,7 @@ public final class StreamCall<Q, A> {
         }
         endpoint = chosen;
         if (!transport.needsToken(method)) {
-            open(chosen, Tokens.NONE);
+            open(chosen, AuthTokenCache.NONE);
             return;
         }
         var unused = transport.tokens().current(null).whenComplete((token, failure) -> {
@@ -176,7 +176,7 @@ public final class StreamCall<Q, A> {
         ClientCall<Q, A> started;
         try {
             started = chosen.newCall(method, options);
-            started.start(new Answers(chosen, token), headers);
+            started.start(new ResponseListener(chosen, token), headers);
         } catch (Throwable e) { // nobody else would tell the listener
             chosen.callEnds(closing);
             finish(transport.closed() ? CallFailure.CLOSED : CallFailure.notHandedOver(e));
@@ -203,11 +203,11 @@ public final class StreamCall<Q, A> {
         listener.closed(this, failure);
     }
 
-    private final class Answers extends ClientCall.Listener<A> {
+    private final class ResponseListener extends ClientCall.Listener<A> {
         private final Endpoint asked;
         private final String token;
 
-        Answers(Endpoint asked, String token) {
+        ResponseListener(Endpoint asked, String token) {
             this.asked = asked;
             this.token = token;
         }
@@ -235,7 +235,7 @@ public final class StreamCall<Q, A> {
             } else if (status.isOk()) {
                 finish(null);
             } else {
-                var failure = Limits.received(status, true);
+                var failure = MessageSizeErrors.received(status, true);
                 if (failure.isStaleToken()) {
                     transport.refuse(token);
                 }

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class Transport {
     private final Settings settings;
     private final ScheduledThreadPoolExecutor timer;
-    private final Connector connector;
+    private final ChannelFactory connector;
     private final Balancer balancer;
-    private final Tokens tokens;
+    private final AuthTokenCache tokens;
     /// Endpoints that were asked for by name and get no other calls.
     private final ConcurrentHashMap<String, Endpoint> others = new ConcurrentHashMap<>();
     /// Those over channels of the user's own; they use this one's timer, and end with it.
@@ -52,9 +52,9 @@ public final class Transport {
     private Transport(Settings settings, ScheduledThreadPoolExecutor timer) {
         this.settings = settings;
         this.timer = timer;
-        this.connector = new Connector(settings);
+        this.connector = new ChannelFactory(settings);
         this.balancer = new Balancer(this::endpoint, settings.executor());
-        this.tokens = new Tokens(this::loginForAll, settings.executor());
+        this.tokens = new AuthTokenCache(this::loginForAll, settings.executor());
     }
 
     private static ScheduledThreadPoolExecutor timer() {
@@ -113,12 +113,12 @@ public final class Transport {
             Q request,
             Repeat repeat,
             CallSettings call,
-            Timed<A, R> answer,
+            TimedResponseMapper<A, R> answer,
             Function<CallFailure, RuntimeException> words) {
-        var reply = new Reply<A, R>(answer, words);
+        var reply = new UnaryCallFuture<A, R>(answer, words);
         int size = request instanceof MessageLite message ? message.getSerializedSize() : 0;
         if (size > settings.maxSendBytes()) {
-            reply.failed(Limits.tooLargeToSend(size, settings.maxSendBytes()));
+            reply.failed(MessageSizeErrors.tooLargeToSend(size, settings.maxSendBytes()));
         } else {
             reply.start(new UnaryCall<>(this, method, request, repeat, call, reply));
         }
@@ -153,7 +153,7 @@ public final class Transport {
 
     /// Logs in, if there is a login: done with the token, or with nothing if the cluster has no users.
     public CompletableFuture<String> authenticated() {
-        return settings.login() == null ? CompletableFuture.completedFuture(Tokens.NONE) : tokens.current(null);
+        return settings.login() == null ? CompletableFuture.completedFuture(AuthTokenCache.NONE) : tokens.current(null);
     }
 
     /// What made a future of [#authenticated] fail; null if it was something else.
@@ -279,7 +279,7 @@ public final class Transport {
         return balancer;
     }
 
-    Tokens tokens() {
+    AuthTokenCache tokens() {
         return tokens;
     }
 
@@ -328,7 +328,7 @@ public final class Transport {
     private CompletableFuture<String> login() {
         var who = settings.login();
         if (who == null) {
-            return CompletableFuture.completedFuture(Tokens.NONE);
+            return CompletableFuture.completedFuture(AuthTokenCache.NONE);
         }
         var request = AuthenticateRequest.newBuilder()
                 .setName(who.user())
@@ -345,7 +345,7 @@ public final class Transport {
                 .exceptionally(thrown -> {
                     var failure = failureOf(thrown);
                     if (failure != null && failure.text().equals(Refusal.AUTH_NOT_ENABLED.text())) {
-                        return Tokens.NONE;
+                        return AuthTokenCache.NONE;
                     }
                     throw thrown instanceof RuntimeException e ? e : new IllegalStateException(thrown);
                 });

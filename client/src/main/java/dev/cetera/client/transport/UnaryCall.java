@@ -29,7 +29,7 @@ final class UnaryCall<Q, A> {
     private final Q request;
     private final Repeat repeat;
     private final CallSettings settings;
-    private final Reply<A, ?> reply;
+    private final UnaryCallFuture<A, ?> reply;
     private final long beganNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
     private final Runnable next = this::attempt;
@@ -66,7 +66,7 @@ final class UnaryCall<Q, A> {
             Q request,
             Repeat repeat,
             CallSettings settings,
-            Reply<A, ?> reply) {
+            UnaryCallFuture<A, ?> reply) {
         this.transport = transport;
         this.method = method;
         this.request = request;
@@ -102,7 +102,7 @@ final class UnaryCall<Q, A> {
         }
         endpoint = chosen;
         if (!transport.needsToken(method)) {
-            send(chosen, Tokens.NONE);
+            send(chosen, AuthTokenCache.NONE);
             return;
         }
         var unused = transport.tokens().current(refusedToken).whenComplete((token, failure) -> {
@@ -151,7 +151,7 @@ final class UnaryCall<Q, A> {
         try {
             started = chosen.newCall(method, options);
             call = started;
-            started.start(new Answers(chosen, tracer), headers);
+            started.start(new ResponseListener(chosen, tracer), headers);
             begun = true;
             started.request(2);
             started.sendMessage(request);
@@ -185,7 +185,7 @@ final class UnaryCall<Q, A> {
             }
             return;
         }
-        var failure = Limits.received(status, everSent);
+        var failure = MessageSizeErrors.received(status, everSent);
         if (finished.get()) {
             return;
         }
@@ -193,7 +193,7 @@ final class UnaryCall<Q, A> {
             fail(CallFailure.CLOSED);
         } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && settings.timeout() != null) {
             fail(CallFailure.deadline(true));
-        } else if (transport.needsToken(method) && Tokens.isStale(failure.text()) && logins < MAX_LOGINS) {
+        } else if (transport.needsToken(method) && AuthTokenCache.isStale(failure.text()) && logins < MAX_LOGINS) {
             logins++;
             refusedToken = usedToken;
             attempt();
@@ -277,13 +277,13 @@ final class UnaryCall<Q, A> {
                 && code != Status.Code.CANCELLED;
     }
 
-    private final class Answers extends ClientCall.Listener<A> {
+    private final class ResponseListener extends ClientCall.Listener<A> {
         private final Endpoint asked;
         private final int connection;
         private final HeadersTracer tracer;
         private @Nullable A answer;
 
-        Answers(Endpoint asked, HeadersTracer tracer) {
+        ResponseListener(Endpoint asked, HeadersTracer tracer) {
             this.asked = asked;
             this.connection = asked.connection();
             this.tracer = tracer;

@@ -8,11 +8,11 @@ import java.util.concurrent.Phaser;
 import org.junit.jupiter.api.Test;
 
 /// Who waits for a login.
-class TokensTest {
+class AuthTokenCacheTest {
     @Test
     void whatOneDoesAboutALoginThatFailedHoldsUpNoOther() {
         var login = new CompletableFuture<String>();
-        var tokens = new Tokens(() -> login, task -> new Thread(task).start());
+        var tokens = new AuthTokenCache(() -> login, task -> new Thread(task).start());
         var both = new Phaser(2);
         var one = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());
         var other = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());

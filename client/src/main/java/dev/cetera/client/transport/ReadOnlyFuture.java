@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /// What all who ask will be told, once. They share one future, as a copy for each would stay in memory until then;
 /// so it is ended by [#give] alone, and not by what they do with it.
-public final class Notice<T> extends CompletableFuture<T> {
+public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
     /// Tells them; only the first time counts.
     public void give(T news) {
         super.complete(news);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The token that goes with requests of a client with a login. One request for a new one serves all that wait
 /// for it. A cluster without authentication gives none, and none is needed then. Guarded by its lock.
-final class Tokens {
+final class AuthTokenCache {
     /// Stands for "no token is needed".
     static final String NONE = "";
 
@@ -24,7 +24,7 @@ final class Tokens {
     @GuardedBy("lock")
     private @Nullable CompletableFuture<String> underWay;
 
-    Tokens(Supplier<CompletableFuture<String>> login, Executor executor) {
+    AuthTokenCache(Supplier<CompletableFuture<String>> login, Executor executor) {
         this.login = login;
         this.executor = executor;
     }

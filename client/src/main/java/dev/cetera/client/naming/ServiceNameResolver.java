@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One service as one channel sees it: a view of its addresses. gRPC asks again, with pauses, as long as there
 /// is none. Guarded by `lock`.
-final class Followed extends NameResolver {
+final class ServiceNameResolver extends NameResolver {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 
     private final Client client;
@@ -44,7 +44,7 @@ final class Followed extends NameResolver {
     private boolean shut;
 
     /// @param mayWait runs what waits for members, or for addresses of hosts
-    Followed(Client client, String service, Executor mayWait) {
+    ServiceNameResolver(Client client, String service, Executor mayWait) {
         this.client = client;
         this.service = service;
         this.mayWait = mayWait;

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the addresses of one host by its name, whatever that looks like, and again whenever gRPC asks, as it does
 /// when a connection is lost or can't be made: the host may have moved. Shared: all it keeps is whom to tell.
-final class HostLookup extends NameResolver {
+final class HostNameResolver extends NameResolver {
     private final Address address;
     private final Executor mayWait;
     private volatile @Nullable Listener2 listener;
 
     /// @param mayWait runs what waits for an answer
-    HostLookup(Address address, Executor mayWait) {
+    HostNameResolver(Address address, Executor mayWait) {
         this.address = address;
         this.mayWait = mayWait;
     }

@@ -4,10 +4,10 @@ import io.grpc.Status;
 import java.util.regex.Pattern;
 
 /// Messages over a limit, in the words that etcd's users know.
-final class Limits {
+final class MessageSizeErrors {
     private static final Pattern TOO_LARGE = Pattern.compile("exceeds maximum size (\\d+): (\\d+)");
 
-    private Limits() {}
+    private MessageSizeErrors() {}
 
     static CallFailure tooLargeToSend(int size, int limit) {
         return new CallFailure(

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Makes connections: cleartext or TLS by the JDK, by TCP or a socket file. Each has its endpoint's own name
 /// as the authority, so that is what the member's certificate is checked for. The threads that serve them are
 /// its own, and end with it: a program that ends waits for none of them.
-final class Connector {
+final class ChannelFactory {
     private static final int WINDOW_BYTES = 4 << 20;
     /// Each takes some of the connections, and is a thread when it has one.
     private static final int MOST_LOOPS = 4;
@@ -51,7 +51,7 @@ final class Connector {
     private final @Nullable SslContext ssl;
     private final EventLoopGroup loops;
 
-    Connector(Settings settings) {
+    ChannelFactory(Settings settings) {
         this.settings = settings;
         this.ssl = settings.security() == null ? null : sslContext(settings.security());
         // Last, as nobody would close them if anything failed after it.
@@ -110,7 +110,7 @@ final class Connector {
                 .nameResolverFactory(new NameResolver.Factory() {
                     @Override
                     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-                        return new HostLookup(address, settings.executor());
+                        return new HostNameResolver(address, settings.executor());
                     }
 
                     @Override

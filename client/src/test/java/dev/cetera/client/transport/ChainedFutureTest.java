@@ -7,10 +7,10 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 /// An answer that takes several requests.
-class PendingTest {
+class ChainedFutureTest {
     @Test
     void whoeverEndsItSoonerCancelsTheRequestUnderWay() {
-        var pending = new Pending<String>();
+        var pending = new ChainedFuture<String>();
         var request = new CompletableFuture<String>();
         pending.then(request, answer -> {});
         var canceled = pending.handle((answer, failure) -> request.isCancelled());
@@ -20,7 +20,7 @@ class PendingTest {
 
     @Test
     void aRequestThatIsMadeWhenItIsGivenUpIsCanceledToo() {
-        var pending = new Pending<String>();
+        var pending = new ChainedFuture<String>();
         pending.cancel(true);
         var request = new CompletableFuture<String>();
         pending.then(request, answer -> {});

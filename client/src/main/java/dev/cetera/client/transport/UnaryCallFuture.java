@@ -4,12 +4,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The future of the answer to one call.
-final class Reply<A, R> extends Awaited<R> {
-    private final Timed<A, R> answer;
+final class UnaryCallFuture<A, R> extends CallFuture<R> {
+    private final TimedResponseMapper<A, R> answer;
     private final Function<CallFailure, RuntimeException> words;
     private volatile @Nullable UnaryCall<?, A> call;
 
-    Reply(Timed<A, R> answer, Function<CallFailure, RuntimeException> words) {
+    UnaryCallFuture(TimedResponseMapper<A, R> answer, Function<CallFailure, RuntimeException> words) {
         this.answer = answer;
         this.words = words;
     }

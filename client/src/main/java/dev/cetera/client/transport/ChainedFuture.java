@@ -7,12 +7,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The future of an answer that is made of another one, or takes several requests, one after the other.
-public final class Pending<T> extends Awaited<T> {
+public final class ChainedFuture<T> extends CallFuture<T> {
     private volatile @Nullable CompletableFuture<?> underWay;
 
     /// What `made` makes of the answer to `request`.
-    public static <A, T> Pending<T> of(CompletableFuture<A> request, Function<A, T> made) {
-        var pending = new Pending<T>();
+    public static <A, T> ChainedFuture<T> of(CompletableFuture<A> request, Function<A, T> made) {
+        var pending = new ChainedFuture<T>();
         pending.then(request, answer -> pending.succeed(made.apply(answer)));
         return pending;
     }

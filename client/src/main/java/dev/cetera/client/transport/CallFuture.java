@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 /// what is under way for it, before anybody hears of that end: so no late request undoes what is done then.
 ///
 /// What is made of it, by `thenApply` and the like, is a future of its own: to end that ends nothing else.
-public abstract class Awaited<T> extends CompletableFuture<T> {
+public abstract class CallFuture<T> extends CompletableFuture<T> {
     /// Whoever sets it ends the future, and nothing is done for it any more.
     private volatile boolean givenUp;
 
