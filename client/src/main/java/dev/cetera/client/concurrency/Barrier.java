@@ -33,6 +33,6 @@ public final class Barrier {
 
     /// Returns when it is open.
     public void await() {
-        Deletions.awaitNone(client, KeyRange.of(key));
+        KeyWaits.awaitNone(client, KeyRange.of(key));
     }
 }

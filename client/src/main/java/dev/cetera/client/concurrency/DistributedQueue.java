@@ -41,7 +41,7 @@ public final class DistributedQueue {
     }
 
     /// What was taken, or the revision at which there was nothing.
-    record Taken(Optional<Value> value, long revision) {}
+    record PollResult(Optional<Value> value, long revision) {}
 
     static Value take(Client client, KeyRange keys, GetOption first) {
         while (true) {
@@ -49,22 +49,22 @@ public final class DistributedQueue {
             if (taken.value().isPresent()) {
                 return taken.value().get();
             }
-            Deletions.awaitChange(client, keys, taken.revision() + 1, WatchOption.Events.PUTS);
+            KeyWaits.awaitChange(client, keys, taken.revision() + 1, WatchOption.Events.PUTS);
         }
     }
 
-    static Taken poll(Client client, KeyRange keys, GetOption first) {
+    static PollResult poll(Client client, KeyRange keys, GetOption first) {
         while (true) {
             var found = client.kv().get(keys, first);
             if (found.first().isEmpty()) {
-                return new Taken(Optional.empty(), found.header().revision());
+                return new PollResult(Optional.empty(), found.header().revision());
             }
             var item = found.first().get();
             var mine = client.kv()
                     .commit(Txn.when(Compare.modRevision(item.key()).equalTo(item.modRevision()))
                             .then(Op.delete(item.key())));
             if (mine.succeeded()) {
-                return new Taken(Optional.of(item.value()), mine.header().revision());
+                return new PollResult(Optional.of(item.value()), mine.header().revision());
             }
         }
     }

@@ -18,7 +18,7 @@ public final class DoubleBarrier {
     private final Key waiters;
     private final Key ready;
     private final int count;
-    private @Nullable Place place;
+    private @Nullable WaiterKey waiter;
 
     /// @param count how many there must be
     public DoubleBarrier(Session session, String name, int count) {
@@ -32,19 +32,19 @@ public final class DoubleBarrier {
     /// Returns when all have come. Whoever it fails for, as when he is interrupted or his session is lost, has not
     /// come and may try again.
     public void enter() {
-        Place.await(session.places().ended()); // or a place that was given up just now would count
-        var patience = Patience.of(session);
-        var mine = Place.take(patience, waiters, Value.EMPTY);
+        WaiterKey.await(session.waiterLeases().ended()); // or a place that was given up just now would count
+        var deadline = SessionDeadline.of(session);
+        var mine = WaiterKey.take(deadline, waiters, Value.EMPTY);
         try {
-            awaitAll(patience);
+            awaitAll(deadline);
         } catch (RuntimeException e) {
             mine.leaveLater();
             throw e;
         }
-        place = mine;
+        waiter = mine;
     }
 
-    private void awaitAll(Patience patience) {
+    private void awaitAll(SessionDeadline deadline) {
         Client client = session.client();
         var present = client.kv().get(KeyRange.prefix(waiters), GetOption.DEFAULTS.withCountOnly());
         if (present.count() >= count) {
@@ -54,19 +54,19 @@ public final class DoubleBarrier {
         for (var seen = client.kv().get(ready);
                 seen.kvs().isEmpty();
                 seen = client.kv().get(ready)) {
-            Deletions.awaitChange(patience, KeyRange.of(ready), seen.header().revision() + 1, WatchOption.Events.PUTS);
+            KeyWaits.awaitChange(deadline, KeyRange.of(ready), seen.header().revision() + 1, WatchOption.Events.PUTS);
         }
     }
 
     /// Returns when all have left; at once for whoever has not come.
     public void leave() {
-        var mine = place;
+        var mine = waiter;
         if (mine == null) {
             return;
         }
         mine.leave();
-        place = null;
-        Deletions.awaitNone(session.client(), KeyRange.prefix(waiters));
+        waiter = null;
+        KeyWaits.awaitNone(session.client(), KeyRange.prefix(waiters));
         session.client().kv().delete(ready);
     }
 }

@@ -32,10 +32,10 @@ public final class Election {
     ///
     /// @param proclamation what others read of the leader
     public Leadership campaign(Session session, Value proclamation) {
-        var patience = Patience.of(session);
-        var place = Place.take(patience, queue, proclamation);
-        place.awaitTurn(KeyRange.prefix(queue), patience);
-        return new Leadership(place);
+        var deadline = SessionDeadline.of(session);
+        var waiter = WaiterKey.take(deadline, queue, proclamation);
+        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        return new Leadership(waiter);
     }
 
     /// The leader's key and proclamation, now.
@@ -93,47 +93,47 @@ public final class Election {
 
     /// An office that is held, or was.
     public static final class Leadership implements AutoCloseable {
-        private final Place place;
+        private final WaiterKey waiter;
         /// The revision at which the key was last written, as far as is known here.
         private volatile long written;
 
-        Leadership(Place place) {
-            this.place = place;
-            this.written = place.number();
+        Leadership(WaiterKey waiter) {
+            this.waiter = waiter;
+            this.written = waiter.number();
         }
 
         public Key key() {
-            return place.key();
+            return waiter.key();
         }
 
         /// Higher than that of all leaders before.
         public long fencingToken() {
-            return place.number();
+            return waiter.number();
         }
 
         /// A condition for transactions that only the leader may do.
         public Compare isLeader() {
-            return place.isKept();
+            return waiter.isKept();
         }
 
         /// Whether the session still stands, and the office with it, by this side's clock.
         public boolean isAlive() {
-            return place.isAlive();
+            return waiter.isAlive();
         }
 
         /// Changes what others read.
         ///
         /// @throws ClientException if this is not the leader any more
         public void proclaim(Value proclamation) {
-            var session = place.session();
-            var key = place.key();
-            var put = Op.put(key, proclamation, PutOption.DEFAULTS.withLease(place.leaseId()));
+            var session = waiter.session();
+            var key = waiter.key();
+            var put = Op.put(key, proclamation, PutOption.DEFAULTS.withLease(waiter.leaseId()));
             while (true) {
                 // An attempt that was given up may be carried out at any time after, but then replaces nothing newer.
                 var txn = Txn.when(Compare.modRevision(key).equalTo(written))
                         .then(put)
                         .otherwise(Op.get(key));
-                var answer = Patience.of(session)
+                var answer = SessionDeadline.of(session)
                         .insist(limit -> session.client().kv().within(limit).commit(txn));
                 if (answer.succeeded()) {
                     written = answer.header().revision();
@@ -141,7 +141,7 @@ public final class Election {
                 }
                 var now = answer.get(0)
                         .first()
-                        .filter(kv -> kv.createRevision() == place.number())
+                        .filter(kv -> kv.createRevision() == waiter.number())
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));
                 written = now.modRevision();
                 if (now.value().equals(proclamation)) {
@@ -152,7 +152,7 @@ public final class Election {
 
         /// Makes room for the next.
         public void resign() {
-            place.leave();
+            waiter.leave();
         }
 
         @Override

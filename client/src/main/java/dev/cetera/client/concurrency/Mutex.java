@@ -39,13 +39,13 @@ public final class Mutex {
     ///
     /// @throws dev.cetera.client.EtcdException if the session is lost meanwhile
     public Held lock() {
-        return lock(Patience.of(session));
+        return lock(SessionDeadline.of(session));
     }
 
     /// Waits so long at most, also for members that don't answer.
     public Optional<Held> tryLock(Duration limit) {
         try {
-            return Optional.of(lock(Patience.of(session, limit)));
+            return Optional.of(lock(SessionDeadline.of(session, limit)));
         } catch (DeadlineException e) {
             return Optional.empty();
         }
@@ -53,57 +53,57 @@ public final class Mutex {
 
     /// Takes it if it is free.
     public Optional<Held> tryLock() {
-        var patience = Patience.of(session);
-        var place = Place.take(patience, queue, Value.EMPTY);
+        var deadline = SessionDeadline.of(session);
+        var waiter = WaiterKey.take(deadline, queue, Value.EMPTY);
         try {
-            if (place.hasTurn(KeyRange.prefix(queue), patience)) {
-                return Optional.of(new Held(place));
+            if (waiter.hasTurn(KeyRange.prefix(queue), deadline)) {
+                return Optional.of(new Held(waiter));
             }
         } catch (RuntimeException e) {
-            place.leaveLater();
+            waiter.leaveLater();
             throw e;
         }
-        place.leave();
+        waiter.leave();
         return Optional.empty();
     }
 
-    private Held lock(Patience patience) {
-        var place = Place.take(patience, queue, Value.EMPTY);
-        place.awaitTurn(KeyRange.prefix(queue), patience);
-        return new Held(place);
+    private Held lock(SessionDeadline deadline) {
+        var waiter = WaiterKey.take(deadline, queue, Value.EMPTY);
+        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        return new Held(waiter);
     }
 
     /// A lock that is held, or was.
     public static final class Held implements AutoCloseable {
-        private final Place place;
+        private final WaiterKey waiter;
 
-        Held(Place place) {
-            this.place = place;
+        Held(WaiterKey waiter) {
+            this.waiter = waiter;
         }
 
         /// Higher than that of all who held the lock before.
         public long fencingToken() {
-            return place.number();
+            return waiter.number();
         }
 
         /// Exists as long as the lock is held.
         public Key key() {
-            return place.key();
+            return waiter.key();
         }
 
         /// A condition for transactions that may only be done while the lock is held.
         public Compare isHeld() {
-            return place.isKept();
+            return waiter.isKept();
         }
 
         /// Whether the session still stands, and the lock with it, by this side's clock.
         public boolean isAlive() {
-            return place.isAlive();
+            return waiter.isAlive();
         }
 
         /// Frees it; returns when the members know.
         public void unlock() {
-            place.leave();
+            waiter.leave();
         }
 
         @Override

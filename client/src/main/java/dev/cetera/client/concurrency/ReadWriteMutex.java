@@ -17,17 +17,17 @@ public final class ReadWriteMutex {
 
     /// Waits until no writer is before it.
     public Mutex.Held readLock() {
-        var patience = Patience.of(session);
-        var place = Place.take(patience, queue.plus("read/"), Value.EMPTY);
-        place.awaitTurn(KeyRange.prefix(queue.plus("write/")), patience);
-        return new Mutex.Held(place);
+        var deadline = SessionDeadline.of(session);
+        var waiter = WaiterKey.take(deadline, queue.plus("read/"), Value.EMPTY);
+        waiter.awaitTurn(KeyRange.prefix(queue.plus("write/")), deadline);
+        return new Mutex.Held(waiter);
     }
 
     /// Waits until nobody is before it.
     public Mutex.Held writeLock() {
-        var patience = Patience.of(session);
-        var place = Place.take(patience, queue.plus("write/"), Value.EMPTY);
-        place.awaitTurn(KeyRange.prefix(queue), patience);
-        return new Mutex.Held(place);
+        var deadline = SessionDeadline.of(session);
+        var waiter = WaiterKey.take(deadline, queue.plus("write/"), Value.EMPTY);
+        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        return new Mutex.Held(waiter);
     }
 }

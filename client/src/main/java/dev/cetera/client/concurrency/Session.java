@@ -22,7 +22,7 @@ public final class Session implements AutoCloseable {
     private final Client client;
     private final Duration ttl;
     private final KeepAlive lease;
-    private final PlaceLeases places;
+    private final WaiterLeasePool waiterLeases;
     private final AtomicBoolean losing = new AtomicBoolean();
     private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
 
@@ -30,7 +30,7 @@ public final class Session implements AutoCloseable {
         this.client = client;
         this.ttl = ttl;
         this.lease = lease;
-        this.places = new PlaceLeases(client, ttl, this::lose);
+        this.waiterLeases = new WaiterLeasePool(client, ttl, this::lose);
         var unused = lease.lost().thenAccept(this::lose);
     }
 
@@ -69,7 +69,7 @@ public final class Session implements AutoCloseable {
     /// Whether it may be relied upon, by this side's clock: false before the members give anything of it to
     /// others.
     public boolean isAlive() {
-        return stands() && places.areAlive();
+        return stands() && waiterLeases.areAlive();
     }
 
     /// The same for who has a place and looks at its lease himself: it costs no more when there are thousands. That
@@ -88,7 +88,7 @@ public final class Session implements AutoCloseable {
     /// loss may wait for them.
     private void lose(EtcdException why) {
         if (losing.compareAndSet(false, true)) {
-            places.release();
+            waiterLeases.release();
             lost.give(why);
         }
     }
@@ -96,7 +96,7 @@ public final class Session implements AutoCloseable {
     /// No more renewals, but what is attached stays until the leases' time is over.
     public void orphan() {
         lease.close();
-        places.release();
+        waiterLeases.release();
     }
 
     /// Ends the session, and with it all that is attached. What is left of one that was lost ends in the
@@ -105,10 +105,10 @@ public final class Session implements AutoCloseable {
     public void close() {
         boolean reliable = isAlive(); // by the clock, which says so before `lost` is done
         lease.close();
-        var gone = places.close();
+        var gone = waiterLeases.close();
         if (!reliable) {
             // Most likely no member can be reached, and whoever lost the session has to act on that now.
-            var unused = places.end(lease);
+            var unused = waiterLeases.end(lease);
             return;
         }
         try {
@@ -118,13 +118,13 @@ public final class Session implements AutoCloseable {
                 throw e; // one that is gone is what was wanted
             }
         } catch (CanceledException e) {
-            var unused = places.end(lease); // this thread must not wait, but the members can be told
+            var unused = waiterLeases.end(lease); // this thread must not wait, but the members can be told
             throw e;
         }
-        Place.await(gone);
+        WaiterKey.await(gone);
     }
 
-    PlaceLeases places() {
-        return places;
+    WaiterLeasePool waiterLeases() {
+        return waiterLeases;
     }
 }

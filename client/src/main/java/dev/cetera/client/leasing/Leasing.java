@@ -35,14 +35,14 @@ public final class Leasing implements AutoCloseable {
     private final Client client;
     private final Namespace names;
     private final LeasingOption option;
-    private final AtomicReference<Tenure> tenure;
+    private final AtomicReference<LeasingSession> session;
     private volatile boolean closed;
 
-    private Leasing(Client client, Namespace names, LeasingOption option, Tenure first) {
+    private Leasing(Client client, Namespace names, LeasingOption option, LeasingSession first) {
         this.client = client;
         this.names = names;
         this.option = option;
-        this.tenure = new AtomicReference<>(first);
+        this.session = new AtomicReference<>(first);
     }
 
     /// With [LeasingOption#DEFAULTS].
@@ -59,16 +59,16 @@ public final class Leasing implements AutoCloseable {
     ///     lease would live
     public static Leasing open(Client client, Key prefix, LeasingOption option) {
         var names = new Namespace(prefix);
-        var leasing = new Leasing(client, names, option, await(Tenure.begin(client, names, option)));
-        leasing.follow(leasing.tenure());
+        var leasing = new Leasing(client, names, option, await(LeasingSession.begin(client, names, option)));
+        leasing.follow(leasing.session());
         return leasing;
     }
 
-    private static Tenure await(CompletableFuture<Tenure> beginning) {
+    private static LeasingSession await(CompletableFuture<LeasingSession> beginning) {
         try {
             return beginning.get();
         } catch (InterruptedException e) {
-            var unused = beginning.thenAccept(Tenure::end);
+            var unused = beginning.thenAccept(LeasingSession::end);
             Thread.currentThread().interrupt();
             throw CanceledException.of(Fate.UNKNOWN);
         } catch (ExecutionException e) {
@@ -80,12 +80,12 @@ public final class Leasing implements AutoCloseable {
     /// with some of them, fail with an [IllegalArgumentException].
     public KV kv() {
         var timeout = client.config().timeout();
-        return KV.over(new LeasingKV(this, client.kv().async(), timeout.isZero() ? Limit.NONE : timeout.toNanos()));
+        return KV.over(new LeasingKV(this, client.kv().async(), timeout.isZero() ? OperationDeadline.NONE : timeout.toNanos()));
     }
 
     /// How many keys are owned now.
     public int size() {
-        return tenure().owned().size();
+        return session().cache().size();
     }
 
     /// Gives up all keys, so that nobody need wait for them; if no member answers they are free when the
@@ -93,14 +93,14 @@ public final class Leasing implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        var last = tenure();
+        var last = session();
         last.end();
         last.gone().join();
     }
 
     /// The present one; or the last one, which owns nothing, while there is none.
-    Tenure tenure() {
-        return tenure.get();
+    LeasingSession session() {
+        return session.get();
     }
 
     Client client() {
@@ -111,7 +111,7 @@ public final class Leasing implements AutoCloseable {
         return names;
     }
 
-    private void follow(Tenure present) {
+    private void follow(LeasingSession present) {
         var unused = present.over().thenRun(this::beginLater);
     }
 
@@ -125,12 +125,12 @@ public final class Leasing implements AutoCloseable {
         if (closed || client.isClosed()) {
             return;
         }
-        var unused = Tenure.begin(client, names, option).whenComplete((next, failure) -> {
+        var unused = LeasingSession.begin(client, names, option).whenComplete((next, failure) -> {
             if (failure != null) {
                 beginLater();
                 return;
             }
-            tenure.set(next);
+            session.set(next);
             follow(next);
             if (closed) { // meanwhile: whoever closed it has not seen this one
                 next.end();

@@ -26,27 +26,27 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Reads from the cache where it can, and makes keys that are read one's own; writes by way of [Write].
+/// Reads from the cache where it can, and makes keys that are read one's own; writes by way of [GuardedWrite].
 ///
 /// @param all the members' keys and values; each call may take so long as a call of this
-/// @param limitNanos for a call, all its requests and waiting together; [Limit#NONE] for none
+/// @param limitNanos for a call, all its requests and waiting together; [OperationDeadline#NONE] for none
 record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        var tenure = leasing.tenure();
-        var known = tenure.owned().get(get);
+        var session = leasing.session();
+        var known = session.cache().get(get);
         if (known != null) {
             return CompletableFuture.completedFuture(known);
         }
-        boolean wanted = Answers.isOfOneKey(get)
+        boolean wanted = CacheEvaluator.isOfOneKey(get)
                 && get.option().consistency() == Consistency.LINEARIZABLE
                 && mayBeOwned(get.keys().key());
-        return wanted && tenure.owned().mayAcquire(get.keys().key()) ? acquire(tenure, get) : asked(all, tenure, get);
+        return wanted && session.cache().mayAcquire(get.keys().key()) ? acquire(session, get) : asked(all, session, get);
     }
 
-    private static CompletableFuture<GetResponse> asked(AsyncKV members, Tenure tenure, Op.Get get) {
+    private static CompletableFuture<GetResponse> asked(AsyncKV members, LeasingSession session, Op.Get get) {
         return ChainedFuture.of(members.get(get), answer -> {
-            tenure.owned().saw(answer.header());
+            session.cache().saw(answer.header());
             return answer;
         });
     }
@@ -61,21 +61,21 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
     }
 
     /// Reads the key and in the same moment makes it ours, if it is nobody's and doesn't go by itself.
-    private CompletableFuture<GetResponse> acquire(Tenure tenure, Op.Get get) {
+    private CompletableFuture<GetResponse> acquire(LeasingSession session, Op.Get get) {
         var key = get.keys().key();
         var leasingKey = leasing.names().outer(key);
         var txn = Txn.when(Compare.missing(leasingKey), Compare.lease(key).equalTo(0))
-                .then(Op.get(key), tenure.claim(key))
+                .then(Op.get(key), session.claim(key))
                 .otherwise(get, Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
-        var limit = Limit.of(limitNanos);
+        var limit = OperationDeadline.of(limitNanos);
         var reading = new ChainedFuture<GetResponse>();
-        reading.then(all.commit(txn), answer -> reading.succeed(acquired(tenure, get, answer)), failure -> {
-            tenure.owned().notAcquired(key);
+        reading.then(all.commit(txn), answer -> reading.succeed(acquired(session, get, answer)), failure -> {
+            session.cache().notAcquired(key);
             if (isFinal(failure)) {
                 reading.fail(failure);
             } else {
                 // Whoever may not write leasing keys, or has lost a connection, can still read.
-                reading.then(asked(limit.in(all), tenure, get), reading::succeed);
+                reading.then(asked(limit.in(all), session, get), reading::succeed);
             }
         });
         return reading;
@@ -88,27 +88,27 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
                 || failure instanceof CancellationException;
     }
 
-    private GetResponse acquired(Tenure tenure, Op.Get get, TxnResponse answer) {
-        var owned = tenure.owned();
+    private GetResponse acquired(LeasingSession session, Op.Get get, TxnResponse answer) {
+        var cache = session.cache();
         var key = get.keys().key();
-        owned.saw(answer.header());
+        cache.saw(answer.header());
         if (answer.succeeded()) {
             var found = answer.get(0).first();
-            var state = found.map(Answers.State::new).orElse(Answers.State.ABSENT);
-            owned.acquired(key, found.orElse(null), answer.header()).forEach(tenure::release);
-            return Answers.answer(state, get.option(), answer.header());
+            var state = found.map(CacheEvaluator.State::new).orElse(CacheEvaluator.State.ABSENT);
+            cache.acquired(key, found.orElse(null), answer.header()).forEach(session::release);
+            return CacheEvaluator.answer(state, get.option(), answer.header());
         }
-        owned.notAcquired(key);
+        cache.notAcquired(key);
         answer.get(1)
                 .first()
-                .filter(leasingKey -> isLeftOver(tenure, key, leasingKey))
-                .ifPresent(leasingKey -> tenure.release(new Owned.Release(key, leasingKey.createRevision())));
+                .filter(leasingKey -> isLeftOver(session, key, leasingKey))
+                .ifPresent(leasingKey -> session.release(new LeaseCache.Release(key, leasingKey.createRevision())));
         return withHeader(answer.get(0), answer);
     }
 
     /// Ours, but of a request whose answer was lost, or of a write that nobody knows the outcome of.
-    private static boolean isLeftOver(Tenure tenure, Key key, KeyValue leasingKey) {
-        return leasingKey.lease() == tenure.leaseId() && !tenure.owned().has(key, leasingKey.createRevision());
+    private static boolean isLeftOver(LeasingSession session, Key key, KeyValue leasingKey) {
+        return leasingKey.lease() == session.leaseId() && !session.cache().has(key, leasingKey.createRevision());
     }
 
     private static GetResponse withHeader(GetResponse found, TxnResponse answer) {
@@ -133,14 +133,14 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        var tenure = leasing.tenure();
-        var known = tenure.owned().get(txn);
+        var session = leasing.session();
+        var known = session.cache().get(txn);
         if (known != null) {
             return CompletableFuture.completedFuture(known);
         }
-        if (Scope.of(txn).isEmpty()) {
+        if (WriteSet.of(txn).isEmpty()) {
             return ChainedFuture.of(all.commit(txn), answer -> {
-                tenure.owned().saw(answer.header());
+                session.cache().saw(answer.header());
                 return answer;
             });
         }
@@ -151,12 +151,12 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
     }
 
     private <T extends OpResponse> CompletableFuture<T> write(Op op, Function<TxnResponse, T> answer) {
-        var scope = Scope.of(op);
+        var scope = WriteSet.of(op);
         if (scope.meets(leasingKeys())) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException("leasing keys are written by their owners alone: " + op));
         }
-        return new Write<>(leasing, all, limitNanos, op, scope, answer).begin();
+        return new GuardedWrite<>(leasing, all, limitNanos, op, scope, answer).begin();
     }
 
     @Override

@@ -5,7 +5,7 @@
 /// others write `REVOKE` to the leasing key and wait until the owner has forgotten the key and deleted it.
 /// Names and words are those of etcd's own client, so that programs in Java and Go can share a prefix.
 ///
-/// [LeasingKV] reads, [Write] writes; [Owned] is the cache, [Tenure] the lease it stands and falls with and
+/// [LeasingKV] reads, [GuardedWrite] writes; [LeaseCache] is the cache, [LeasingSession] the lease it stands and falls with and
 /// the watch that brings others' wishes.
 @NullMarked
 package dev.cetera.client.leasing;

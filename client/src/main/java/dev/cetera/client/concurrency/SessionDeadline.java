@@ -10,18 +10,18 @@ import java.util.function.Function;
 /// How long somebody goes on: as long as the session lives, and so long at most.
 ///
 /// @param limitNanos from `beganNanos` on; [Long#MAX_VALUE] for none
-record Patience(Session session, long beganNanos, long limitNanos) {
+record SessionDeadline(Session session, long beganNanos, long limitNanos) {
     /// For one request: what insists makes it again, so a member that swallows one costs no more than this.
     private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long PAUSE_MILLIS = 50;
 
-    static Patience of(Session session) {
-        return new Patience(session, System.nanoTime(), Long.MAX_VALUE);
+    static SessionDeadline of(Session session) {
+        return new SessionDeadline(session, System.nanoTime(), Long.MAX_VALUE);
     }
 
-    static Patience of(Session session, Duration limit) {
-        return new Patience(session, System.nanoTime(), limit.toNanos());
+    static SessionDeadline of(Session session, Duration limit) {
+        return new SessionDeadline(session, System.nanoTime(), limit.toNanos());
     }
 
     /// What is left, but no more than `most`.

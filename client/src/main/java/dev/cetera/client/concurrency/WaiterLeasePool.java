@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// out at any time, however long ago its place was left, unless the lease that it names is gone. So a lease
 /// that may still be named by a request under way is revoked; all others serve again, which costs nothing.
 /// Guarded by its lock.
-final class PlaceLeases {
+final class WaiterLeasePool {
     /// More are not kept for later.
     private static final int MAX_IDLE = 8;
 
@@ -48,7 +48,7 @@ final class PlaceLeases {
     private boolean closed;
 
     /// @param onLost hears of a lease that is lost while a place has it
-    PlaceLeases(Client client, Duration ttl, Consumer<EtcdException> onLost) {
+    WaiterLeasePool(Client client, Duration ttl, Consumer<EtcdException> onLost) {
         this.client = client;
         this.ttl = ttl;
         this.onLost = onLost;

@@ -6,8 +6,8 @@ import dev.cetera.client.KeyRange;
 import dev.cetera.client.WatchOption;
 
 /// Waits for keys to go, or to come.
-final class Deletions {
-    private Deletions() {}
+final class KeyWaits {
+    private KeyWaits() {}
 
     /// Returns when there is no key in `keys` any more.
     static void awaitNone(Client client, KeyRange keys) {
@@ -29,10 +29,10 @@ final class Deletions {
         }
     }
 
-    /// The same for who waits only as long as `patience` lasts.
-    static void awaitChange(Patience patience, KeyRange keys, long from, WatchOption.Events kind) {
-        try (var events = patience.session().client().watch().begin(keys, changes(from, kind))) {
-            while (events.poll(patience.left(Place.SLICE_NANOS)).isEmpty()) {
+    /// The same for who waits only as long as `deadline` lasts.
+    static void awaitChange(SessionDeadline deadline, KeyRange keys, long from, WatchOption.Events kind) {
+        try (var events = deadline.session().client().watch().begin(keys, changes(from, kind))) {
+            while (events.poll(deadline.left(WaiterKey.SLICE_NANOS)).isEmpty()) {
                 // Looks at the session again.
             }
         } catch (CompactedException e) {

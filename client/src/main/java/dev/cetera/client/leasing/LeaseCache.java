@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///   the watch may be faster than the answer.
 ///
 /// Guarded by its lock.
-final class Owned {
+final class LeaseCache {
     /// So long a key is left to others after it was theirs, or they have asked for it.
     private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -92,7 +92,7 @@ final class Owned {
     record Release(Key key, long since) {}
 
     /// @param alive whether the lease may be relied upon now
-    Owned(int mostKeys, BooleanSupplier alive, LongSupplier nanoTime) {
+    LeaseCache(int mostKeys, BooleanSupplier alive, LongSupplier nanoTime) {
         this.mostKeys = mostKeys;
         this.alive = alive;
         this.nanoTime = nanoTime;
@@ -114,7 +114,7 @@ final class Owned {
     GetResponse get(Op.Get get) {
         lock.lock();
         try {
-            var answer = new Answers(states(entries), newest).get(get);
+            var answer = new CacheEvaluator(states(entries), newest).get(get);
             return alive.getAsBoolean() ? answer : null;
         } finally {
             lock.unlock();
@@ -126,7 +126,7 @@ final class Owned {
     TxnResponse get(Txn txn) {
         lock.lock();
         try {
-            var answer = new Answers(states(entries), newest).get(txn);
+            var answer = new CacheEvaluator(states(entries), newest).get(txn);
             return alive.getAsBoolean() ? answer : null;
         } finally {
             lock.unlock();
@@ -134,10 +134,10 @@ final class Owned {
     }
 
     /// Null of what isn't known here.
-    private static Function<Key, Answers.@Nullable State> states(Map<Key, Entry> entries) {
+    private static Function<Key, CacheEvaluator.@Nullable State> states(Map<Key, Entry> entries) {
         return key -> {
             var entry = entries.get(key);
-            return entry == null || entry.writers > 0 ? null : new Answers.State(entry.state);
+            return entry == null || entry.writers > 0 ? null : new CacheEvaluator.State(entry.state);
         };
     }
 
@@ -278,7 +278,7 @@ final class Owned {
 
     /// Begins a write: those of its keys that are owned, of which nothing is answered until [#written] or
     /// [#notWritten].
-    Map<Key, Entry> beginWrite(Scope scope) {
+    Map<Key, Entry> beginWrite(WriteSet scope) {
         lock.lock();
         try {
             var all = new LinkedHashMap<Key, Entry>();
@@ -314,7 +314,7 @@ final class Owned {
     /// can't be kept, is forgotten and must be released.
     ///
     /// @param states as they were left at `revision`
-    List<Release> written(Map<Key, Entry> written, Map<Key, Answers.State> states, long revision) {
+    List<Release> written(Map<Key, Entry> written, Map<Key, CacheEvaluator.State> states, long revision) {
         lock.lock();
         try {
             var all = new ArrayList<Release>();

@@ -8,9 +8,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /// What an operation may write: in a transaction, what any branch may.
-record Scope(Set<Key> keys, Set<KeyRange> ranges) {
-    static Scope of(Op op) {
-        var scope = new Scope(new LinkedHashSet<>(), new LinkedHashSet<>());
+record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
+    static WriteSet of(Op op) {
+        var scope = new WriteSet(new LinkedHashSet<>(), new LinkedHashSet<>());
         scope.add(op);
         return scope;
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param states of keys; null of a key whose state isn't known
 /// @param header that of all answers
-record Answers(Function<Key, @Nullable State> states, Header header) {
+record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
     /// What is known of a key; its value is null if it doesn't exist.
     record State(@Nullable KeyValue kv) {
         static final State ABSENT = new State(null);

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// after. A late leave finds another number and does nothing. A late take would make the key again, after the
 /// place was left, and nobody would leave it; so its lease is revoked with the place, and without a lease a
 /// member refuses it.
-final class Place {
+final class WaiterKey {
     /// Whoever waits notices after so long at the latest that his session is lost.
     static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /// After so long the queue is looked at again, whatever the watch has said.
@@ -47,7 +47,7 @@ final class Place {
     private final AtomicBoolean left = new AtomicBoolean();
 
     /// @param mayComeAgain a request for it was given up, and may still be carried out
-    private Place(Session session, KeepAlive lease, Key key, long number, boolean mayComeAgain) {
+    private WaiterKey(Session session, KeepAlive lease, Key key, long number, boolean mayComeAgain) {
         this.session = session;
         this.lease = lease;
         this.key = key;
@@ -56,27 +56,27 @@ final class Place {
     }
 
     /// @param queue the keys of this queue begin with it
-    static Place take(Patience patience, Key queue, Value value) {
-        var leases = patience.session().places();
+    static WaiterKey take(SessionDeadline deadline, Key queue, Value value) {
+        var leases = deadline.session().waiterLeases();
         try {
-            return take(patience, patience.insist(leases::take), queue, value);
+            return take(deadline, deadline.insist(leases::take), queue, value);
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e;
             }
             // Somebody has revoked a lease that was kept for later.
-            return take(patience, patience.insist(leases::fresh), queue, value);
+            return take(deadline, deadline.insist(leases::fresh), queue, value);
         }
     }
 
-    private static Place take(Patience patience, KeepAlive lease, Key queue, Value value) {
-        var session = patience.session();
+    private static WaiterKey take(SessionDeadline deadline, KeepAlive lease, Key queue, Value value) {
+        var session = deadline.session();
         var key = queue.plus(Long.toHexString(lease.leaseId()));
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(lease.leaseId()));
         var txn = Txn.when(Compare.missing(key)).then(put).otherwise(Op.get(key));
         var doubt = new AtomicBoolean();
         try {
-            var answer = patience.insist(limit -> {
+            var answer = deadline.insist(limit -> {
                 try {
                     return session.client().kv().within(limit).commit(txn);
                 } catch (EtcdException e) {
@@ -87,10 +87,10 @@ final class Place {
             long number = answer.succeeded()
                     ? answer.header().revision()
                     : answer.get(0).first().orElseThrow().createRevision();
-            return new Place(session, lease, key, number, doubt.get());
+            return new WaiterKey(session, lease, key, number, doubt.get());
         } catch (RuntimeException e) {
             // It may be there all the same, and would be in everybody's way.
-            var unused = session.places().end(lease);
+            var unused = session.waiterLeases().end(lease);
             throw e;
         }
     }
@@ -128,26 +128,26 @@ final class Place {
     /// Whether no key of `before` has a lower number.
     ///
     /// @throws ClientException if the place was lost
-    boolean hasTurn(KeyRange before, Patience patience) {
-        if (predecessor(before, patience).isPresent()) {
+    boolean hasTurn(KeyRange before, SessionDeadline deadline) {
+        if (predecessor(before, deadline).isPresent()) {
             return false;
         }
-        requireKept(patience);
+        requireKept(deadline);
         return true;
     }
 
     /// To have nobody before it counts only for a place that is still there after that was seen: others may have
     /// had their turn since it went.
-    private void requireKept(Patience patience) {
-        var own = patience.insist(limit -> kv(limit).get(key));
+    private void requireKept(SessionDeadline deadline) {
+        var own = deadline.insist(limit -> kv(limit).get(key));
         if (own.first().filter(kv -> kv.createRevision() == number).isEmpty() || !isAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
     }
 
-    private Optional<Predecessor> predecessor(KeyRange before, Patience patience) {
+    private Optional<Predecessor> predecessor(KeyRange before, SessionDeadline deadline) {
         var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, number - 1);
-        var answer = patience.insist(limit -> kv(limit).get(before, option));
+        var answer = deadline.insist(limit -> kv(limit).get(before, option));
         return answer.first()
                 .map(kv -> new Predecessor(kv.key(), answer.header().revision()));
     }
@@ -155,12 +155,12 @@ final class Place {
     private record Predecessor(Key key, long seenAt) {}
 
     /// Waits until no key of `before` has a lower number. If it doesn't come to that, the place is left.
-    void awaitTurn(KeyRange before, Patience patience) {
+    void awaitTurn(KeyRange before, SessionDeadline deadline) {
         try {
-            for (var next = predecessor(before, patience); next.isPresent(); next = predecessor(before, patience)) {
-                awaitDeletion(next.get(), before, patience);
+            for (var next = predecessor(before, deadline); next.isPresent(); next = predecessor(before, deadline)) {
+                awaitDeletion(next.get(), before, deadline);
             }
-            requireKept(patience);
+            requireKept(deadline);
         } catch (RuntimeException e) {
             leaveLater();
             throw e;
@@ -169,16 +169,16 @@ final class Place {
 
     /// Returns when the predecessor is gone, or may be. There is one watch for as long as that takes: when
     /// thousands wait, it is not made at once.
-    private void awaitDeletion(Predecessor predecessor, KeyRange before, Patience patience) {
+    private void awaitDeletion(Predecessor predecessor, KeyRange before, SessionDeadline deadline) {
         var option = WatchOption.DEFAULTS
                 .withStartRevision(predecessor.seenAt() + 1)
                 .withOnly(WatchOption.Events.DELETES)
                 .requiringLeader();
         try (var events = session.client().watch().begin(KeyRange.of(predecessor.key()), option)) {
             long looked = System.nanoTime();
-            while (events.poll(patience.left(SLICE_NANOS)).isEmpty()) {
+            while (events.poll(deadline.left(SLICE_NANOS)).isEmpty()) {
                 if (System.nanoTime() - looked >= LOOK_NANOS) {
-                    var now = predecessor(before, patience);
+                    var now = predecessor(before, deadline);
                     if (now.isEmpty() || !now.get().key().equals(predecessor.key())) {
                         return;
                     }
@@ -196,26 +196,26 @@ final class Place {
             return;
         }
         if (mayComeAgain) {
-            await(session.places().end(lease));
+            await(session.waiterLeases().end(lease));
             return;
         }
         var txn = Txn.when(isKept()).then(Op.delete(key));
         try {
-            Patience.of(session).insist(limit -> kv(limit).commit(txn));
+            SessionDeadline.of(session).insist(limit -> kv(limit).commit(txn));
         } catch (RuntimeException e) {
-            var unused = session.places().end(lease);
+            var unused = session.waiterLeases().end(lease);
             if (e instanceof ClientException over && over.reason() == ClientException.Reason.LOCK_LOST) {
                 return;
             }
             throw e;
         }
-        session.places().giveBack(lease);
+        session.waiterLeases().giveBack(lease);
     }
 
     /// Gives the place up without waiting, for those who can't: the thread may have been interrupted.
     void leaveLater() {
         if (left.compareAndSet(false, true)) {
-            var unused = session.places().end(lease);
+            var unused = session.waiterLeases().end(lease);
         }
     }
 

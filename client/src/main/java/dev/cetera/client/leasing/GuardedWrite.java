@@ -36,24 +36,24 @@ import org.jspecify.annotations.Nullable;
 /// were there were found to be ours, or are gone since.
 ///
 /// Confined to the attempt under way; they follow one another.
-final class Write<T extends OpResponse> {
+final class GuardedWrite<T extends OpResponse> {
     /// After so long leasing keys are looked at again, whatever the watch has said.
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Leasing leasing;
     private final AsyncKV all;
-    private final Limit limit;
+    private final OperationDeadline limit;
     private final Op op;
-    private final Scope scope;
+    private final WriteSet scope;
     private final Function<TxnResponse, T> answer;
     private final ChainedFuture<T> result = new ChainedFuture<>();
     private long listed;
 
     /// @param answer what the caller gets of a transaction whose first response is that to `op`
-    Write(Leasing leasing, AsyncKV all, long limitNanos, Op op, Scope scope, Function<TxnResponse, T> answer) {
+    GuardedWrite(Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> answer) {
         this.leasing = leasing;
         this.all = all;
-        this.limit = Limit.of(limitNanos);
+        this.limit = OperationDeadline.of(limitNanos);
         this.op = op;
         this.scope = scope;
         this.answer = answer;
@@ -75,30 +75,30 @@ final class Write<T extends OpResponse> {
             result.fail(e);
             return;
         }
-        var tenure = leasing.tenure();
-        var own = tenure.owned().beginWrite(scope);
+        var session = leasing.session();
+        var own = session.cache().beginWrite(scope);
         var looked = looked(own);
         result.then(
                 members.commit(conditional(own, looked)),
-                done -> answered(tenure, own, looked, done),
-                failure -> failed(tenure, own, failure));
+                done -> answered(session, own, looked, done),
+                failure -> failed(session, own, failure));
     }
 
-    private void answered(Tenure tenure, Map<Key, Owned.Entry> own, List<Key> looked, TxnResponse done) {
+    private void answered(LeasingSession session, Map<Key, LeaseCache.Entry> own, List<Key> looked, TxnResponse done) {
         if (!done.succeeded()) {
-            clear(tenure, own, done);
+            clear(session, own, done);
             return;
         }
-        tenure.owned().saw(done.header());
-        tenure.owned()
+        session.cache().saw(done.header());
+        session.cache()
                 .written(own, states(own, looked, done), done.header().revision())
-                .forEach(tenure::release);
+                .forEach(session::release);
         result.succeed(answer.apply(done));
     }
 
     // ---- the transaction ----
 
-    private Txn conditional(Map<Key, Owned.Entry> own, List<Key> looked) {
+    private Txn conditional(Map<Key, LeaseCache.Entry> own, List<Key> looked) {
         var compares = new ArrayList<Compare>();
         var seen = new ArrayList<Op>();
         for (var key : scope.keys()) {
@@ -121,7 +121,7 @@ final class Write<T extends OpResponse> {
 
     /// The keys that are looked at after the write, in the same moment, since nothing else says how it left
     /// them.
-    private List<Key> looked(Map<Key, Owned.Entry> own) {
+    private List<Key> looked(Map<Key, LeaseCache.Entry> own) {
         return op instanceof Op.Delete
                 ? List.of()
                 : scope.keys().stream().filter(own::containsKey).toList();
@@ -131,10 +131,10 @@ final class Write<T extends OpResponse> {
         return op instanceof Op.Put put && put.option().keeps() != PutOption.Keeps.VALUE;
     }
 
-    private Map<Key, Answers.State> states(Map<Key, Owned.Entry> own, List<Key> looked, TxnResponse done) {
-        var states = new HashMap<Key, Answers.State>();
+    private Map<Key, CacheEvaluator.State> states(Map<Key, LeaseCache.Entry> own, List<Key> looked, TxnResponse done) {
+        var states = new HashMap<Key, CacheEvaluator.State>();
         if (op instanceof Op.Delete) {
-            own.keySet().forEach(key -> states.put(key, Answers.State.ABSENT));
+            own.keySet().forEach(key -> states.put(key, CacheEvaluator.State.ABSENT));
         }
         for (int i = 0; i < looked.size(); i++) {
             states.put(looked.get(i), state(done.get(1 + i)));
@@ -142,27 +142,27 @@ final class Write<T extends OpResponse> {
         return states;
     }
 
-    private Answers.State state(GetResponse seen) {
+    private CacheEvaluator.State state(GetResponse seen) {
         @Nullable KeyValue kv = seen.first().orElse(null);
         if (kv == null) {
-            return Answers.State.ABSENT;
+            return CacheEvaluator.State.ABSENT;
         }
-        return new Answers.State(valueIsKnown() && op instanceof Op.Put put ? Answers.with(kv, put.value()) : kv);
+        return new CacheEvaluator.State(valueIsKnown() && op instanceof Op.Put put ? CacheEvaluator.with(kv, put.value()) : kv);
     }
 
     // ---- when it isn't done ----
 
-    private void failed(Tenure tenure, Map<Key, Owned.Entry> own, Throwable failure) {
+    private void failed(LeasingSession session, Map<Key, LeaseCache.Entry> own, Throwable failure) {
         if (failure instanceof EtcdException why && why.fate() == Fate.NOT_APPLIED) {
-            tenure.owned().notWritten(own);
+            session.cache().notWritten(own);
         } else {
-            tenure.owned().written(own, Map.of(), 0).forEach(tenure::release);
+            session.cache().written(own, Map.of(), 0).forEach(session::release);
         }
         result.fail(failure);
     }
 
     /// Sees to it that the leasing keys that are in the way go, then begins again.
-    private void clear(Tenure tenure, Map<Key, Owned.Entry> own, TxnResponse seen) {
+    private void clear(LeasingSession session, Map<Key, LeaseCache.Entry> own, TxnResponse seen) {
         var there = new HashMap<Key, KeyValue>();
         for (var response : seen.responses()) {
             ((GetResponse) response)
@@ -172,19 +172,19 @@ final class Write<T extends OpResponse> {
         own.forEach((key, entry) -> {
             var leasingKey = there.get(key);
             if (leasingKey == null || leasingKey.createRevision() != entry.since()) {
-                tenure.owned().forget(key, entry.since()); // somebody has deleted what was ours
+                session.cache().forget(key, entry.since()); // somebody has deleted what was ours
             }
         });
-        tenure.owned().notWritten(own);
+        session.cache().notWritten(own);
         var gone = new ArrayList<CompletableFuture<Boolean>>();
         there.forEach((key, leasingKey) -> {
             long since = leasingKey.createRevision();
-            if (leasingKey.lease() != tenure.leaseId()) {
+            if (leasingKey.lease() != session.leaseId()) {
                 gone.add(revoked(leasingKey));
-            } else if (!tenure.owned().has(key, since)) {
+            } else if (!session.cache().has(key, since)) {
                 // Left over, or its answer is still to come, and must not make the key ours then.
-                tenure.owned().forget(key, Long.MAX_VALUE);
-                gone.add(tenure.released(key, since).thenApply(nothing -> true));
+                session.cache().forget(key, Long.MAX_VALUE);
+                gone.add(session.released(key, since).thenApply(nothing -> true));
             }
         });
         result.then(CompletableFuture.allOf(gone.toArray(CompletableFuture<?>[]::new)), nothing -> {
@@ -200,7 +200,7 @@ final class Write<T extends OpResponse> {
     private CompletableFuture<Boolean> revoked(KeyValue leasingKey) {
         var name = leasingKey.key();
         var wish = Txn.when(Compare.createRevision(name).equalTo(leasingKey.createRevision()))
-                .then(Op.put(name, Tenure.REVOKE, PutOption.DEFAULTS.keepingLease()));
+                .then(Op.put(name, LeasingSession.REVOKE, PutOption.DEFAULTS.keepingLease()));
         return limit.in(all)
                 .commit(wish)
                 .thenCompose(told -> told.succeeded()

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One lease, what is owned by it, and the watch of the leasing keys: when either ends nothing is owned any
 /// more. Shared.
-final class Tenure {
+final class LeasingSession {
     static final Value REVOKE = Value.of("REVOKE");
 
     private static final Duration REQUEST = Duration.ofSeconds(5);
@@ -36,25 +36,25 @@ final class Tenure {
     private final Client client;
     private final Namespace names;
     private final KeepAlive lease;
-    private final Owned owned;
+    private final LeaseCache cache;
     private final AtomicBoolean ended = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
     private volatile @Nullable Watching watching;
 
-    private Tenure(Client client, Namespace names, LeasingOption option, Lease.GrantResponse granted) {
+    private LeasingSession(Client client, Namespace names, LeasingOption option, Lease.GrantResponse granted) {
         this.client = client;
         this.names = names;
         this.lease = client.lease().keepAlive(granted, why -> {});
-        this.owned = new Owned(option.mostKeys(), lease::isAlive, System::nanoTime);
+        this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
 
     /// Done when a member has taken the watch: of what is owned after that, every revocation will be seen.
-    static CompletableFuture<Tenure> begin(Client client, Namespace names, LeasingOption option) {
+    static CompletableFuture<LeasingSession> begin(Client client, Namespace names, LeasingOption option) {
         return client.lease().within(option.ttl()).async().grant(option.ttl()).thenCompose(granted -> {
-            var tenure = new Tenure(client, names, option, granted);
-            var unused = tenure.lease.lost().thenAccept(why -> tenure.end());
-            var watched = tenure.watch();
+            var session = new LeasingSession(client, names, option, granted);
+            var unused = session.lease.lost().thenAccept(why -> session.end());
+            var watched = session.watch();
             client.later(
                     () -> {
                         if (!client.isClosed()) { // which the watch tells by itself
@@ -64,17 +64,17 @@ final class Tenure {
                     option.ttl());
             return watched.whenComplete((header, failure) -> {
                         if (failure != null) {
-                            tenure.end();
+                            session.end();
                         }
                     })
-                    .thenApply(header -> tenure);
+                    .thenApply(header -> session);
         });
     }
 
     private CompletableFuture<Header> watch() {
         var option = WatchOption.DEFAULTS.requiringLeader();
         // Others wait until a key is given up, and mustn't wait for this application's executor.
-        var begun = client.watch().listen(names.outer(KeyRange.all()), option, new Wishes(), Runnable::run);
+        var begun = client.watch().listen(names.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
         watching = begun;
         if (ended.get()) {
             begun.close(); // the lease was lost meanwhile
@@ -82,8 +82,8 @@ final class Tenure {
         return begun.created();
     }
 
-    Owned owned() {
-        return owned;
+    LeaseCache cache() {
+        return cache;
     }
 
     long leaseId() {
@@ -100,7 +100,7 @@ final class Tenure {
         if (!ended.compareAndSet(false, true)) {
             return;
         }
-        owned.end();
+        cache.end();
         var begun = watching;
         if (begun != null) {
             begun.close();
@@ -135,7 +135,7 @@ final class Tenure {
         return done;
     }
 
-    void release(Owned.Release given) {
+    void release(LeaseCache.Release given) {
         var unused = released(given.key(), given.since());
     }
 
@@ -157,7 +157,7 @@ final class Tenure {
     }
 
     /// What others want of the leasing keys.
-    private final class Wishes implements WatchListener {
+    private final class RevocationListener implements WatchListener {
         @Override
         public void onBatch(WatchBatch batch) {
             batch.events().forEach(this::seen);
@@ -167,12 +167,12 @@ final class Tenure {
             var key = names.inner(event.key());
             var leasingKey = event.kv();
             if (!event.isPut()) {
-                owned.forget(key, event.revision());
+                cache.forget(key, event.revision());
             } else if (leasingKey.lease() == lease.leaseId()
                     && leasingKey.value().equals(REVOKE)) {
-                owned.forget(key, event.revision());
-                owned.rest(key);
-                release(new Owned.Release(key, leasingKey.createRevision()));
+                cache.forget(key, event.revision());
+                cache.rest(key);
+                release(new LeaseCache.Release(key, leasingKey.createRevision()));
             }
         }
 

@@ -8,11 +8,11 @@ import java.time.Duration;
 /// How long an operation may take, all its requests and waiting together.
 ///
 /// @param nanos from `beganNanos` on; [#NONE] for none
-record Limit(long beganNanos, long nanos) {
+record OperationDeadline(long beganNanos, long nanos) {
     static final long NONE = Long.MAX_VALUE;
 
-    static Limit of(long nanos) {
-        return new Limit(System.nanoTime(), nanos);
+    static OperationDeadline of(long nanos) {
+        return new OperationDeadline(System.nanoTime(), nanos);
     }
 
     long leftNanos() {
