@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The transport together with what a view of the client asks for in each of its calls.
+/// Starts calls on the transport with the settings (timeout, metadata, endpoint) of one view of the client.
 record CallInvoker(Transport transport, CallSettings settings) {
     /// How often in a row a stream is opened again for want of a good token: a member may refuse each.
     static final int MAX_LOGINS = 3;

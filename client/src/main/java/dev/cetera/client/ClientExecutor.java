@@ -8,12 +8,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/// The client's own threads. Every task has one to itself, so it may block; when the system has none to spare, a
-/// little later. None is dropped: that would end for good what goes on from task to task, such as a watch that is
-/// to be made again.
+/// The client's internal executor. Every task gets its own thread and may therefore block. If the system cannot create
+/// a thread, the task is retried after a short delay. No task is dropped, because that would permanently stop a chain
+/// of tasks, such as a watch that is to be resumed.
 ///
-/// @param pool lets no task wait for another
-/// @param later runs what is put off, after a pause
+/// @param pool an executor that never queues one task behind another
+/// @param later runs postponed tasks after a delay
 record ClientExecutor(Executor pool, Executor later) implements Executor {
     private static final long IDLE_SECONDS = 10;
     private static final long PAUSE_MILLIS = 20;

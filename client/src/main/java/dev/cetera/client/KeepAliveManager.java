@@ -18,15 +18,14 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps all leases of one client alive, over one stream. Each is renewed when a third of its time is over; a
-/// renewal whose answer is late ends the stream, and all go on over another member.
+/// Keeps all leases of one client alive over a single stream. Each lease is renewed after a third of its TTL. A late
+/// response ends the stream, and all leases fail over to another member.
 ///
-/// A lease lives, at least, from the moment its renewal was *sent* until its time is over, since the member
-/// that renews it can't have done so before. Less a margin, that is how long this side relies on it. So
-/// whoever hears `onLost` hears it before a member can let the lease go, unless this process stood still, or the
-/// application had no thread to hear it on.
+/// A lease lives for at least its TTL from the moment its renewal was *sent*, because the member cannot have renewed it
+/// earlier. The client relies on the lease for that long, less a safety margin. `onLost` therefore runs before a member
+/// can expire the lease, unless this process was paused or the application had no thread for the callback.
 ///
-/// Confined to its serial executor, except [KeptLease]'s answers to the user.
+/// Confined to its serial executor, except for the [KeptLease] methods that the application calls.
 final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -258,7 +257,8 @@ final class KeepAliveManager {
         }
     }
 
-    /// One lease. `dueNanos` and `asked` belong to the serial executor, the volatile fields to all.
+    /// One lease that is kept alive. `dueNanos` and `asked` are confined to the serial executor; the volatile fields
+    /// are shared.
     private final class KeptLease implements KeepAlive {
         private final long id;
         private final LeaseListener listener;

@@ -147,7 +147,9 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// @param revision of all the content; 0 before the first page
+    /// The keys listed so far.
+    ///
+    /// @param revision the revision of all the content; 0 before the first page
     private record Listing(NavigableMap<Key, KeyValue> content, long revision) {}
 
     private CompletableFuture<Listing> list() {

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Runs tasks one at a time, in order, each seeing what those before it did: what is only touched by its tasks
-/// needs no lock. A task that throws is logged, the next one runs.
+/// Runs tasks one at a time, in order. Each task sees the effects of earlier ones, so state that only its tasks touch
+/// needs no lock. An exception from a task is logged, and the next task runs.
 ///
-/// They run in turns, on an executor that may be the application's. It is a thread of the client's own that hands
-/// each turn over, so it holds up nobody if the executor makes it wait for room, or do the tasks itself. A turn
-/// that is refused runs there too, as does one that was dropped with the executor's queue, when the next task
-/// comes.
+/// Tasks run in time slices ("turns") on a delegate executor, which may be the application's. A client thread submits
+/// each turn, so no caller is delayed if the delegate blocks for capacity or runs tasks on the submitting thread. A
+/// rejected turn runs on a client thread too, as does a turn that was dropped with the delegate's queue, when the next
+/// task arrives.
 final class SerialExecutor implements Executor {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 

@@ -33,7 +33,7 @@ public final class Snapshot extends InputStream {
     private volatile long remaining = -1;
     private boolean ended;
 
-    /// Bytes, or an end: in peace, or with a reason.
+    /// A chunk of data, or the end of the stream: normal, or with a failure.
     private record Chunk(
             ByteString bytes, boolean last, @Nullable EtcdException why) {}
 

@@ -2,8 +2,8 @@ package dev.cetera.client;
 
 import org.jspecify.annotations.Nullable;
 
-/// Brings what a watcher has to its listener. Each batch is a task, so that a busy watch has its turns as others
-/// do.
+/// Delivers a watcher's batches to its listener. Each batch is a separate task, so that a busy watch shares the
+/// executor fairly with others.
 final class WatchListenerDispatcher implements Runnable {
     private final SerialExecutor serial;
     private final WatchListener listener;

@@ -21,12 +21,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// All watches of one client that ask with the same metadata, over one stream. When it breaks, a new one is
-/// opened on another member and every watch made again from where it stands. Watches are made one at a time,
-/// because the member chooses their ids and only the order tells which is whose; through a proxy not even that
-/// would.
+/// Multiplexes over one stream all watches of a client that use the same metadata. When the stream breaks, a new one is
+/// opened on another member and every watch resumes from its next revision. Watches are created one at a time, because
+/// the member assigns their IDs and only the order matches responses to requests; through a proxy, even the order would
+/// not.
 ///
-/// Confined to its serial executor, except what it hands on to it.
+/// Confined to its serial executor, except for the methods that submit work to it.
 final class WatchMultiplexer {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long LAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

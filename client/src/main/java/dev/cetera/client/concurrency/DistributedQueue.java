@@ -40,7 +40,7 @@ public final class DistributedQueue {
                 .value();
     }
 
-    /// What was taken, or the revision at which there was nothing.
+    /// The dequeued value, or the revision at which the queue was empty.
     record PollResult(Optional<Value> value, long revision) {}
 
     static Value take(Client client, KeyRange keys, GetOption first) {

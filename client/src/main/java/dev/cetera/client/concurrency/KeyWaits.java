@@ -5,7 +5,7 @@ import dev.cetera.client.CompactedException;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.WatchOption;
 
-/// Waits for keys to go, or to come.
+/// Blocks until keys are deleted or created.
 final class KeyWaits {
     private KeyWaits() {}
 

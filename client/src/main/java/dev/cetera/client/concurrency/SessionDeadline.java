@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// How long somebody goes on: as long as the session lives, and so long at most.
+/// Bounds waiting and retries: they continue while the session is alive, up to an optional timeout.
 ///
-/// @param limitNanos from `beganNanos` on; [Long#MAX_VALUE] for none
+/// @param limitNanos the timeout, measured from `beganNanos`; [Long#MAX_VALUE] for none
 record SessionDeadline(Session session, long beganNanos, long limitNanos) {
     /// For one request: what insists makes it again, so a member that swallows one costs no more than this.
     private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);

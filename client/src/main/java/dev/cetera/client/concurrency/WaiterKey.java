@@ -25,14 +25,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A place in a queue: a key of this session, whose create revision is its number. Whoever has no key before
-/// his own has his turn. Numbers rise, so the number is a fencing token: whoever comes later has a higher one.
+/// A waiter's place in the queue of a lock, election or barrier: a key of this session, numbered by its create
+/// revision. A waiter's turn comes when no key precedes its own. Revisions increase, so the number is a fencing token:
+/// every later waiter has a higher one.
 ///
-/// Taking and leaving a place may be done again, since the key is this place's own, so both insist while the
-/// session lives, whatever becomes of single requests. One that was given up may be carried out at any time
-/// after. A late leave finds another number and does nothing. A late take would make the key again, after the
-/// place was left, and nobody would leave it; so its lease is revoked with the place, and without a lease a
-/// member refuses it.
+/// The key belongs to this waiter alone, so creating and deleting it are idempotent, and both are retried while the
+/// session is alive. An abandoned request may still be applied at any later time. A late delete finds a different
+/// create revision and does nothing. A late put would recreate the key after the waiter has left, and nothing would
+/// delete it. The lease is therefore revoked when such a waiter leaves, which makes members reject the put.
 final class WaiterKey {
     /// Whoever waits notices after so long at the latest that his session is lost.
     static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(1);

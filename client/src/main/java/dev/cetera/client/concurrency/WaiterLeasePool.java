@@ -16,12 +16,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of one session's places, each of which has one to itself.
+/// The leases of one session's waiter keys; each [WaiterKey] has its own.
 ///
-/// They are what makes a request void that nobody waits for any more: a member that stood still may carry it
-/// out at any time, however long ago its place was left, unless the lease that it names is gone. So a lease
-/// that may still be named by a request under way is revoked; all others serve again, which costs nothing.
-/// Guarded by its lock.
+/// These leases invalidate abandoned requests. A member that was paused may apply such a request at any time, however
+/// long ago the waiter left, unless the lease in the request is gone. A lease that an in-flight request may still name
+/// is therefore revoked; all others are reused, which costs no request. Guarded by its lock.
 final class WaiterLeasePool {
     /// More are not kept for later.
     private static final int MAX_IDLE = 8;

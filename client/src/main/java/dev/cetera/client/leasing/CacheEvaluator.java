@@ -18,10 +18,11 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Answers as a member would that has the given states. Null is what can't be answered from them.
+/// Evaluates reads and read-only transactions against cached key states, as a member would. Methods return null when
+/// the states do not determine the response.
 ///
-/// @param states of keys; null of a key whose state isn't known
-/// @param header that of all answers
+/// @param states the state of each key; null if it is unknown
+/// @param header the header of all responses
 record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
     /// What is known of a key; its value is null if it doesn't exist.
     record State(@Nullable KeyValue kv) {

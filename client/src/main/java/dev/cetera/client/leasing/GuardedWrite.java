@@ -28,14 +28,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// One write, until it is done. It is made on condition that every key that it may change belongs to us, by
-/// just the leasing key that we know of, or to nobody. When that doesn't hold, the members say which leasing
-/// keys there are; their owners are asked to give them up, and it begins again.
+/// One write through the leasing cache, with its retries. It runs in a transaction that requires every key it may
+/// change to be either unowned or owned by this client through exactly the known leasing key. If that guard fails, the
+/// response lists the existing leasing keys; their owners are asked to release them, and the write is retried.
 ///
-/// Of a range the condition is that no leasing key is younger than `listed`, the revision at which all that
-/// were there were found to be ours, or are gone since.
+/// For a range, the guard is that no leasing key was created after `listed`: the revision at which every leasing key
+/// either belonged to this client or has since been deleted.
 ///
-/// Confined to the attempt under way; they follow one another.
+/// Confined to the current attempt; attempts are sequential.
 final class GuardedWrite<T extends OpResponse> {
     /// After so long leasing keys are looked at again, whatever the watch has said.
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);

@@ -21,16 +21,16 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that are owned by one lease, as they are. What is here is never stale, because
+/// The cache of the keys that one lease owns. Entries are never stale, because:
 ///
-/// - nobody else writes a key as long as its leasing key is there, and that goes only with the lease, or by
-///   our hand after the key was forgotten here;
-/// - the lease is alive by this side's clock *after* the key was looked up;
-/// - while a write of ours is under way, so that the members may already have what is not yet here, nothing is
-///   answered: such a key has writers. One whose outcome nobody knows makes us forget the key, and give the
-///   leasing key up before there is a new one, so that the write can't come true under it later;
-/// - a key whose leasing key was revoked or deleted before the answer came that made it ours is not taken up:
-///   the watch may be faster than the answer.
+/// - No other client writes a key while its leasing key exists. The leasing key disappears only with the lease, or when
+///   this client deletes it after evicting the key.
+/// - The lease is checked against the local clock *after* the key is looked up.
+/// - A key is not served while this client has a write to it in flight (the entry has writers), since the cluster may
+///   be ahead of the cache. If the outcome of a write is unknown, the key is evicted and its leasing key is released
+///   before a new one is created, so that the write cannot be applied later under the new one.
+/// - A key is not cached if its leasing key was revoked or deleted before the response that acquired it arrived: the
+///   watch event may overtake the response.
 ///
 /// Guarded by its lock.
 final class LeaseCache {

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// One lease, what is owned by it, and the watch of the leasing keys: when either ends nothing is owned any
-/// more. Shared.
+/// One lease, the cache of the keys it owns, and the watch on the leasing keys. When the lease or the watch ends,
+/// ownership of all keys ends. Thread-safe.
 final class LeasingSession {
     static final Value REVOKE = Value.of("REVOKE");
 
@@ -156,7 +156,7 @@ final class LeasingSession {
         });
     }
 
-    /// What others want of the leasing keys.
+    /// Handles revocation requests from other clients, and deletions of leasing keys.
     private final class RevocationListener implements WatchListener {
         @Override
         public void onBatch(WatchBatch batch) {

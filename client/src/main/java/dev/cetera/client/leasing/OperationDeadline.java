@@ -5,9 +5,9 @@ import dev.cetera.client.DeadlineException;
 import dev.cetera.client.EtcdException;
 import java.time.Duration;
 
-/// How long an operation may take, all its requests and waiting together.
+/// The deadline of an operation, covering all its requests and waits.
 ///
-/// @param nanos from `beganNanos` on; [#NONE] for none
+/// @param nanos the timeout, measured from `beganNanos`; [#NONE] for none
 record OperationDeadline(long beganNanos, long nanos) {
     static final long NONE = Long.MAX_VALUE;
 

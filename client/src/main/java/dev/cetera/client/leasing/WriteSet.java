@@ -7,7 +7,7 @@ import dev.cetera.client.Txn;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/// What an operation may write: in a transaction, what any branch may.
+/// The keys and ranges that an operation may write; for a transaction, those of all its branches.
 record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
     static WriteSet of(Op op) {
         var scope = new WriteSet(new LinkedHashSet<>(), new LinkedHashSet<>());

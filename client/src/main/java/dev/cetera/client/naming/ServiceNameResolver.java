@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// One service as one channel sees it: a view of its addresses. gRPC asks again, with pauses, as long as there
-/// is none. Guarded by `lock`.
+/// Resolves one service for one channel from a [KeyView] of its addresses. While there is no view, gRPC retries
+/// resolution with backoff. Guarded by `lock`.
 final class ServiceNameResolver extends NameResolver {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 

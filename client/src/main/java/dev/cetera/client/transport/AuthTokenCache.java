@@ -8,8 +8,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The token that goes with requests of a client with a login. One request for a new one serves all that wait
-/// for it. A cluster without authentication gives none, and none is needed then. Guarded by its lock.
+/// Caches the auth token of a client that has credentials. Concurrent callers share one `Authenticate` request. A
+/// cluster with authentication disabled issues no token and needs none. Guarded by its lock.
 final class AuthTokenCache {
     /// Stands for "no token is needed".
     static final String NONE = "";

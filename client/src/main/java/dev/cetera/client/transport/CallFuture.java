@@ -3,10 +3,10 @@ package dev.cetera.client.transport;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/// The future of an answer. Whoever ends it sooner, by `cancel`, a time limit or a result of his own, gives up
-/// what is under way for it, before anybody hears of that end: so no late request undoes what is done then.
+/// The future of a call's response. Completing it early, by `cancel`, a timeout or an explicit result, cancels the
+/// in-flight work before any dependent is notified, so that a late request does not undo what the dependents do next.
 ///
-/// What is made of it, by `thenApply` and the like, is a future of its own: to end that ends nothing else.
+/// Futures derived with `thenApply` and similar methods are independent: completing one cancels nothing.
 public abstract class CallFuture<T> extends CompletableFuture<T> {
     /// Whoever sets it ends the future, and nothing is done for it any more.
     private volatile boolean givenUp;

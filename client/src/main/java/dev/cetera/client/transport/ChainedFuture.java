@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The future of an answer that is made of another one, or takes several requests, one after the other.
+/// The future of a response that is derived from another response, or that takes several sequential requests.
 public final class ChainedFuture<T> extends CallFuture<T> {
     private volatile @Nullable CompletableFuture<?> underWay;
 

@@ -28,9 +28,9 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// Makes connections: cleartext or TLS by the JDK, by TCP or a socket file. Each has its endpoint's own name
-/// as the authority, so that is what the member's certificate is checked for. The threads that serve them are
-/// its own, and end with it: a program that ends waits for none of them.
+/// Creates gRPC channels: plaintext or JDK TLS, over TCP or a Unix domain socket. Each channel uses its endpoint's own
+/// name as the authority, so the member's certificate is verified against that name. The factory owns the event loop
+/// threads and stops them when it closes; they do not delay JVM exit.
 final class ChannelFactory {
     private static final int WINDOW_BYTES = 4 << 20;
     /// Each takes some of the connections, and is a thread when it has one.

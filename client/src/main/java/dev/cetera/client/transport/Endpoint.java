@@ -361,7 +361,7 @@ final class Endpoint {
         }
     }
 
-    /// Messages that nobody looks into.
+    /// Marshals messages whose content is ignored.
     private static final class OpaqueMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {

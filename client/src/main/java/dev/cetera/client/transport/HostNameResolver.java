@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the addresses of one host by its name, whatever that looks like, and again whenever gRPC asks, as it does
-/// when a connection is lost or can't be made: the host may have moved. Shared: all it keeps is whom to tell.
+/// Resolves one host name, whatever its syntax. It resolves again on each refresh, which gRPC requests when a
+/// connection is lost or fails, since the host may have moved. Thread-safe: the listener is its only mutable state.
 final class HostNameResolver extends NameResolver {
     private final Address address;
     private final Executor mayWait;

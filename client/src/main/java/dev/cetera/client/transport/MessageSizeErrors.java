@@ -3,7 +3,7 @@ package dev.cetera.client.transport;
 import io.grpc.Status;
 import java.util.regex.Pattern;
 
-/// Messages over a limit, in the words that etcd's users know.
+/// Builds the failures for oversized messages, with the texts of etcd's Go client.
 final class MessageSizeErrors {
     private static final Pattern TOO_LARGE = Pattern.compile("exceeds maximum size (\\d+): (\\d+)");
 

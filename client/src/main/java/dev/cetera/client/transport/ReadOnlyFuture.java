@@ -3,8 +3,8 @@ package dev.cetera.client.transport;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// What all who ask will be told, once. They share one future, as a copy for each would stay in memory until then;
-/// so it is ended by [#give] alone, and not by what they do with it.
+/// A future for a one-time notification, which its consumers cannot complete or cancel. All consumers share one
+/// instance, because a copy for each would stay in memory until completion. Only [#give] completes it.
 public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
     /// Tells them; only the first time counts.
     public void give(T news) {

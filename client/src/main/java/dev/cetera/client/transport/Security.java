@@ -117,7 +117,7 @@ public final class Security {
         T load() throws IOException, GeneralSecurityException;
     }
 
-    /// What files say, as long as they say something that can be used. Guarded by its lock.
+    /// A value loaded from files and reloaded when they change; the last valid value is kept. Guarded by its lock.
     private static final class ReloadingValue<T> {
         private final List<Path> files;
         private final Loader<T> loader;
@@ -161,7 +161,7 @@ public final class Security {
         }
     }
 
-    /// Shows this side's only certificate to whoever asks.
+    /// Presents the client's only certificate, whichever issuers the server accepts.
     private static final class ClientKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "client";
         private final ReloadingValue<Identity> identity;
@@ -208,7 +208,7 @@ public final class Security {
         }
     }
 
-    /// Trusts whom the authorities vouch for; everybody if there are none.
+    /// Verifies server certificates against the CAs; accepts any certificate if there is no trust source.
     private static final class ServerTrustManager extends X509ExtendedTrustManager {
         /// The kind of name in a certificate that stands for a host.
         private static final int DNS_NAME = 2;

@@ -1,6 +1,6 @@
 package dev.cetera.client.transport;
 
-/// Makes a result of an answer for which it matters when it was asked for.
+/// Maps a response to a result that depends on when the request was sent.
 @FunctionalInterface
 public interface TimedResponseMapper<A, R> {
     /// The result, once there is an answer.

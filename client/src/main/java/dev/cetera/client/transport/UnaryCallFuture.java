@@ -3,7 +3,7 @@ package dev.cetera.client.transport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The future of the answer to one call.
+/// The future of one [UnaryCall].
 final class UnaryCallFuture<A, R> extends CallFuture<R> {
     private final TimedResponseMapper<A, R> answer;
     private final Function<CallFailure, RuntimeException> words;

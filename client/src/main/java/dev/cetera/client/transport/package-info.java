@@ -1,9 +1,14 @@
-/// How a request gets to a member: one connection for each endpoint, turns over those that are up, and the rules
-/// for asking again. Begin at [Transport]. [Endpoint] holds one connection and finds out when it hangs, [Balancer]
-/// picks, [UnaryCall] is one request with all its attempts, [StreamCall] one stream, [AuthTokenCache] the login,
-/// [Security] TLS. The future of an answer is an [CallFuture]; [ChainedFuture] is for answers that are made of others.
-/// [ReadOnlyFuture] is for news that may never come. Knows messages only as such; failures leave as a [CallFailure], which
-/// the package above puts in public words.
+/// Delivers requests to members: one connection per endpoint, round-robin over the connected ones, and the retry rules.
+/// Start at [Transport].
+///
+/// - [Endpoint] holds one connection and detects when it hangs; [Balancer] picks an endpoint.
+/// - [UnaryCall] is one request with all its attempts; [StreamCall] is one stream.
+/// - [AuthTokenCache] handles authentication, and [Security] handles TLS.
+/// - [CallFuture] is the future of a response, [ChainedFuture] that of a response derived from others, and
+///   [ReadOnlyFuture] that of an event that may never occur.
+///
+/// This package treats messages as opaque. It reports failures as a [CallFailure], which the parent package converts to
+/// a public exception.
 @NullMarked
 package dev.cetera.client.transport;
 
