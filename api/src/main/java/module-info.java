@@ -1,4 +1,4 @@
-/// The gRPC contract: generated messages and stubs, and the texts of refusals.
+/// etcd's gRPC contract: the generated messages and stubs, and the server's error messages.
 module dev.cetera.api {
     requires transitive com.google.protobuf;
     requires transitive io.grpc;

@@ -3,8 +3,8 @@ package dev.cetera.api;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 
-/// Every answer by which a member says no, with etcd 3.3's text and gRPC code. Clients recognise a refusal by
-/// its text, so the texts are part of the wire contract.
+/// The errors with which a member rejects a request, with etcd 3.3's message and gRPC status code. Clients identify an
+/// error by its message, so the messages are part of the wire contract.
 public enum Refusal {
     EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
     KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),
@@ -17,11 +17,11 @@ public enum Refusal {
     USER_EMPTY(Code.INVALID_ARGUMENT, "etcdserver: user name is empty"),
     AUTH_FAILED(Code.INVALID_ARGUMENT, "etcdserver: authentication failed, invalid user ID or password"),
     INVALID_AUTH_MANAGEMENT(Code.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
-    /// In the words of etcd 3.4, for what stops the process of etcd 3.3.
+    /// etcd 3.4's error for a request that crashes etcd 3.3.
     ROLE_EMPTY(Code.INVALID_ARGUMENT, "etcdserver: role name is empty"),
-    /// In the words of etcd 3.4, for what stops the process of etcd 3.3.
+    /// etcd 3.4's error for a request that crashes etcd 3.3.
     PERMISSION_NOT_GIVEN(Code.INVALID_ARGUMENT, "etcdserver: permission not given"),
-    /// In the words of etcd 3.6, for what stops the process of etcd 3.3.
+    /// etcd 3.6's error for a request that crashes etcd 3.3.
     INVALID_SORT_OPTION(Code.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
 
     COMPACTED(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
@@ -31,7 +31,8 @@ public enum Refusal {
     NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
     TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
 
-    /// Ours: etcd goes on until its memory runs out. What the request was to change is changed.
+    /// Specific to Cetera: etcd builds the response until it runs out of memory. The request's writes, if any, have
+    /// been applied.
     ANSWER_TOO_LARGE(
             Code.RESOURCE_EXHAUSTED,
             "etcdserver: answer is too large to be held, ask for less (changes, if any, are made)"),
@@ -61,16 +62,16 @@ public enum Refusal {
     PERMISSION_DENIED(Code.PERMISSION_DENIED, "etcdserver: permission denied"),
     INVALID_TOKEN(Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
 
-    /// Ours: etcd 3.3 has no learners and proposes them for nobody.
+    /// Specific to Cetera: etcd 3.3 has no learners and never proposes one.
     LEARNERS_NEED_NEWER_CLUSTER(Code.FAILED_PRECONDITION, "etcdserver: learners need cluster version 3.4 or higher"),
-    /// Ours: etcd 3.3 raises it for all, and members of 3.2 go on writing.
+    /// Specific to Cetera: etcd 3.3 raises the alarm for all members, but 3.2 members keep writing.
     CORRUPT_ALARM_NEEDS_NEWER_CLUSTER(
             Code.FAILED_PRECONDITION, "etcdserver: the alarm CORRUPT needs cluster version 3.3 or higher"),
-    /// Ours: etcd 3.3 proposes such a transaction, and members of 3.2 then carry out another one.
+    /// Specific to Cetera: etcd 3.3 proposes such a transaction, and 3.2 members then apply a different one.
     TXN_NEEDS_NEWER_CLUSTER(
             Code.FAILED_PRECONDITION,
             "etcdserver: nested transactions and compares of ranges or leases need cluster version 3.3 or higher"),
-    /// Ours: etcd 3.3 grants such a lease, and forgets it when it starts.
+    /// Specific to Cetera: etcd 3.3 grants such a lease and loses it on restart.
     LEASE_ID_NEEDS_NEWER_MEMBERS(
             Code.FAILED_PRECONDITION,
             "etcdserver: lease IDs below 0 and the largest one need members of etcd 3.4.20 or higher"),
@@ -84,11 +85,12 @@ public enum Refusal {
     TIMED_OUT_CONNECTION_LOST(Code.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
     UNHEALTHY(Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
 
-    /// etcd 3.3 has no codes for what follows.
+    /// etcd 3.3 has no status code for this error or for the other `UNKNOWN` errors below.
     TOO_FEW_STARTED(Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
     TIMED_OUT_TRANSFER(Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
     OLD_AUTH_REVISION(Code.UNKNOWN, "auth: revision in header is old"),
-    /// What maintenance says for [#USER_EMPTY], [#PERMISSION_DENIED], [#USER_NOT_FOUND] and [#INVALID_TOKEN].
+    /// The Maintenance service's form of [#USER_EMPTY]. The next three constants are its forms of [#PERMISSION_DENIED],
+    /// [#USER_NOT_FOUND] and [#INVALID_TOKEN].
     RAW_USER_EMPTY(Code.UNKNOWN, "auth: user name is empty"),
     RAW_PERMISSION_DENIED(Code.UNKNOWN, "auth: permission denied"),
     RAW_USER_NOT_FOUND(Code.UNKNOWN, "auth: user not found"),
@@ -112,7 +114,7 @@ public enum Refusal {
         return text;
     }
 
-    /// In the words of the maintenance service, which etcd 3.3 gives without the code.
+    /// Returns this error as the Maintenance service reports it, which in etcd 3.3 is without a status code.
     public Refusal raw() {
         return switch (this) {
             case USER_EMPTY -> RAW_USER_EMPTY;

@@ -1,5 +1,4 @@
-/// The exact texts and codes by which the server refuses; the messages themselves are in the generated
-/// packages beside this one.
+/// The exact messages and status codes of the server's errors. The protobuf messages are in the generated subpackages.
 @NullMarked
 package dev.cetera.api;
 
