@@ -1,6 +1,5 @@
-/// The etcd client: keys, watches, leases, and what is made of them. No type of a library is in any public
-/// signature but those of gRPC's two doors: [dev.cetera.client.Stubs] and
-/// [dev.cetera.client.naming.NamedServices].
+/// The etcd client: keys, watches, leases, and the recipes built on them. No public signature uses a library type,
+/// except in the two gRPC integration points: [dev.cetera.client.Stubs] and [dev.cetera.client.naming.NamedServices].
 module dev.cetera.client {
     requires transitive dev.cetera.api;
     requires com.google.protobuf;

@@ -3,9 +3,10 @@ package dev.cetera.client;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// Keys and values, with futures: the twin of [KV], and what a wrapper that changes how keys are handled
-/// implements (namespace, ordering, leasing). A future fails with an [EtcdException]; to end it sooner, by
-/// `cancel` or `orTimeout`, gives up the call. To end what `thenApply` and the like make of it does not.
+/// The asynchronous form of [KV], and the interface that key-value wrappers (namespace, ordering, leasing) implement.
+///
+/// A future fails with an [EtcdException]. Completing it early, with `cancel` or `orTimeout`, cancels the call.
+/// Completing a future derived from it, with `thenApply` or a similar method, does not.
 public interface AsyncKV {
     CompletableFuture<GetResponse> get(Op.Get get);
 
@@ -17,7 +18,7 @@ public interface AsyncKV {
 
     CompletableFuture<CompactResponse> compact(long revision, CompactOption option);
 
-    /// The same, each call of which has so much time.
+    /// Returns a view that applies `timeout` to each call.
     AsyncKV within(Duration timeout);
 
     default CompletableFuture<GetResponse> get(String key) {

@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Users, roles, and what they may do. Blocking, as [KV] is.
+/// The Auth service: users, roles and permissions. Methods block, like those of [KV].
 public final class Auth {
     private final CallInvoker calls;
 
@@ -29,34 +29,34 @@ public final class Auth {
         this.calls = calls;
     }
 
-    /// It is done.
+    /// The response to a request that returns only a header.
     public record DoneResponse(Header header) {}
 
-    /// A user's roles.
+    /// The roles granted to a user.
     public record UserResponse(Header header, List<String> roles) {
         public UserResponse {
             roles = List.copyOf(roles);
         }
     }
 
-    /// Names of users, or of roles.
+    /// A list of user names or role names.
     public record NamesResponse(Header header, List<String> names) {
         public NamesResponse {
             names = List.copyOf(names);
         }
     }
 
-    /// What a role may do.
+    /// The permissions granted to a role.
     public record RoleResponse(Header header, List<Permission> permissions) {
         public RoleResponse {
             permissions = List.copyOf(permissions);
         }
     }
 
-    /// Some keys, and what may be done with them.
+    /// A type of access to a key range.
     public record Permission(Access access, KeyRange keys) {}
 
-    /// What may be done.
+    /// The type of access that a permission grants.
     public enum Access {
         READ,
         WRITE,
@@ -71,7 +71,8 @@ public final class Auth {
         return new Auth(calls.within(timeout));
     }
 
-    /// All requests need a user with rights from now on; there must be a user `root` with the role `root`.
+    /// Enables authentication: from then on, every request needs a user with the required permissions. The user `root`
+    /// must exist and have the role `root`.
     public DoneResponse enable() {
         return CallInvoker.await(async().enable());
     }
@@ -132,7 +133,7 @@ public final class Auth {
         return CallInvoker.await(async().revokePermission(role, keys));
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [Auth].
     public final class Async {
         private Async() {}
 

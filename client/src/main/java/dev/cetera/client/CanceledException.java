@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The caller gave up, by an interrupt or by cancelling a future: "context canceled".
+/// The caller canceled the call, by an interrupt or by canceling a future. The message is "context canceled".
 public final class CanceledException extends EtcdException {
     private static final long serialVersionUID = 1;
 
@@ -8,7 +8,7 @@ public final class CanceledException extends EtcdException {
         super(Code.CANCELED, "context canceled", fate);
     }
 
-    /// For what waits by itself, as recipes do.
+    /// Creates an instance for code that does its own waiting, such as the concurrency recipes.
     public static CanceledException of(Fate fate) {
         return new CanceledException(fate);
     }

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// A client of an etcd cluster. One is enough for a process: it is for any number of threads, and keeps one
-/// connection to each endpoint.
+/// A client for an etcd cluster. It is thread-safe and keeps one connection per endpoint, so one instance is enough for
+/// a process.
 ///
 /// ```java
 /// try (var client = Client.builder()
@@ -63,7 +63,7 @@ public final class Client implements AutoCloseable {
         this.watch = new Watch(streams, listeners);
     }
 
-    /// Without TLS and login.
+    /// Connects to `endpoints` with default settings: no TLS configuration and no credentials.
     public static Client connect(String... endpoints) {
         return builder().endpoints(endpoints).connect();
     }
@@ -72,11 +72,11 @@ public final class Client implements AutoCloseable {
         return new ClientBuilder();
     }
 
-    /// Connecting goes on in the background unless the configuration asks to wait. A login is made before this
-    /// returns.
+    /// Creates a client. Connections are established in the background unless the configuration says to wait. If
+    /// credentials are configured, the client authenticates before this method returns.
     ///
-    /// @throws DeadlineException if what was waited for took longer than the dial timeout
-    /// @throws EtcdException if the login is refused, or the cluster is too old
+    /// @throws DeadlineException if connecting or authenticating exceeds the dial timeout
+    /// @throws EtcdException if authentication fails or the cluster is too old
     public static Client connect(ClientConfig config) {
         var client = new Client(config, ClientExecutor.asNeeded());
         try {
@@ -96,7 +96,7 @@ public final class Client implements AutoCloseable {
         return watch;
     }
 
-    /// The keys of a range, listed now and then kept up to date here.
+    /// Lists the keys of a range and returns a local cache of them that a watch keeps up to date.
     public KeyView view(KeyRange keys) {
         return KeyView.open(kv, watch, keys);
     }
@@ -117,14 +117,14 @@ public final class Client implements AutoCloseable {
         return new Auth(calls);
     }
 
-    /// The members' lock service. [dev.cetera.client.concurrency.Mutex] is the same without it, and tells
-    /// more.
+    /// Returns the server-side Lock service. [dev.cetera.client.concurrency.Mutex] is the client-side equivalent and
+    /// exposes more state.
     public LockService lock() {
         return new LockService(calls);
     }
 
-    /// The members' election service. [dev.cetera.client.concurrency.Election] is the same without it, and
-    /// tells more.
+    /// Returns the server-side Election service. [dev.cetera.client.concurrency.Election] is the client-side equivalent
+    /// and exposes more state.
     public ElectionService election() {
         return new ElectionService(calls);
     }
@@ -137,12 +137,12 @@ public final class Client implements AutoCloseable {
         return transport.endpoints();
     }
 
-    /// Those that are connected now.
+    /// Returns the endpoints that are currently connected.
     public List<String> connectedEndpoints() {
         return transport.connectedEndpoints();
     }
 
-    /// Goes on with these; those that stay keep their connection.
+    /// Replaces the endpoints. An endpoint that remains in the list keeps its connection.
     public void endpoints(List<String> endpoints) {
         if (endpoints.isEmpty()) {
             throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
@@ -150,13 +150,13 @@ public final class Client implements AutoCloseable {
         transport.endpoints(endpoints);
     }
 
-    /// Goes on with the endpoints that the members say they have. What they say and is none is left out, as are
-    /// learners, which refuse most requests.
+    /// Replaces the endpoints with the client URLs that the members advertise. Skips URLs that are not valid endpoints,
+    /// and learners, which reject most requests.
     public List<String> syncEndpoints() {
         return CallInvoker.await(syncing());
     }
 
-    /// Another login, on connections of its own.
+    /// Creates a client that authenticates as another user and has its own connections.
     public Client as(String user, String password) {
         var other = new ClientConfig(
                 endpoints(),
@@ -175,18 +175,19 @@ public final class Client implements AutoCloseable {
         return connect(other);
     }
 
-    /// Whether it was closed.
+    /// Returns whether this client has been closed.
     public boolean isClosed() {
         return transport.closed();
     }
 
-    /// Runs `task` after a pause, on a thread of the client's own, where it may block; or at once when the client
-    /// is closed. For what goes on by itself, as recipes do.
+    /// Runs `task` after a delay on a client thread, where it may block. Closing the client runs it immediately.
+    /// Intended for background work, such as that of the recipes.
     public void later(Runnable task, Duration pause) {
         transport.afterPause(task, pause.toNanos());
     }
 
-    /// Ends all calls, watches and keep-alives with a [ClosedException]. Leases stay until their time is over.
+    /// Ends all calls, watches and keep-alives with a [ClosedException]. Leases are not revoked; they remain until they
+    /// expire.
     @Override
     public void close() {
         keepAlives.close();

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Makes a [ClientConfig], and a [Client] from it. Confined to whoever builds.
+/// Builds a [ClientConfig], or a [Client] from it. Not thread-safe: confine it to the thread that builds.
 public final class ClientBuilder {
     private List<String> endpoints = List.of();
     private Optional<ClientConfig.Login> login = Optional.empty();
@@ -36,10 +36,10 @@ public final class ClientBuilder {
         return this;
     }
 
-    /// The endpoints that the domain's DNS names: `_etcd-client-ssl._tcp` with TLS, `_etcd-client._tcp`
-    /// without.
+    /// Discovers the endpoints from the DNS SRV records of `domain`: `_etcd-client-ssl._tcp` for TLS and
+    /// `_etcd-client._tcp` for plaintext.
     ///
-    /// @throws IllegalArgumentException if it names none
+    /// @throws IllegalArgumentException if there are no such records
     public ClientBuilder endpointsOf(String domain) {
         return endpoints(SrvLookup.endpoints(domain, ""));
     }
@@ -54,19 +54,20 @@ public final class ClientBuilder {
         return this;
     }
 
-    /// 5 s by default. What runs out of it is a [DeadlineException].
+    /// Sets the timeout for connecting and authenticating; 5 s by default. Exceeding it causes a [DeadlineException].
     public ClientBuilder dialTimeout(Duration limit) {
         dialTimeout = limit;
         return this;
     }
 
-    /// Makes [Client#connect] wait until some endpoint is connected.
+    /// Makes [Client#connect] block until at least one endpoint is connected.
     public ClientBuilder waitUntilConnected() {
         dialing = ClientConfig.Dialing.UNTIL_CONNECTED;
         return this;
     }
 
-    /// By default after 5 s of silence, and for 3 s, with open calls only.
+    /// Sets how long a connection may be silent before it is probed, and the timeout of the probe. The defaults are 5 s
+    /// and 3 s, and only connections with open calls are probed.
     public ClientBuilder keepAlive(Duration interval, Duration limit) {
         keepAlive = new ClientConfig.KeepAliveConfig(interval, limit, keepAlive.asks());
         return this;
@@ -77,31 +78,31 @@ public final class ClientBuilder {
         return this;
     }
 
-    /// 2 MiB by default, what etcd takes by default.
+    /// Sets the maximum request size. The default is 2 MiB, which is what etcd accepts by default.
     public ClientBuilder maxSendBytes(int bytes) {
         sendBytes = bytes;
         return this;
     }
 
-    /// No limit by default.
+    /// Sets the maximum response size; unlimited by default.
     public ClientBuilder maxReceiveBytes(int bytes) {
         receiveBytes = bytes;
         return this;
     }
 
-    /// Refuses clusters older than 3.2.
+    /// Rejects clusters older than 3.2.
     public ClientBuilder rejectOldCluster() {
         clusters = ClientConfig.Clusters.SUPPORTED;
         return this;
     }
 
-    /// Replaces the endpoints by what the members say of themselves, so often.
+    /// Sets the interval at which the endpoints are replaced with the members' advertised client URLs.
     public ClientBuilder syncInterval(Duration interval) {
         syncInterval = interval;
         return this;
     }
 
-    /// For every request; a view's [KV#within] goes before it. None by default.
+    /// Sets the default timeout of every request; none by default. [KV#within] overrides it for a view.
     public ClientBuilder timeout(Duration limit) {
         timeout = limit;
         return this;
@@ -117,7 +118,7 @@ public final class ClientBuilder {
         return this;
     }
 
-    /// For listeners of watches and leases; all else runs on threads of the client's own.
+    /// Sets the executor for watch and lease listeners. Everything else runs on the client's own threads.
     public ClientBuilder executor(Executor runs) {
         executor = Optional.of(runs);
         return this;

@@ -7,26 +7,27 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// What a [Client] is made from. Made by [Client#builder], which has the defaults.
+/// The configuration of a [Client]. Create it with [Client#builder], which supplies the defaults.
 ///
-/// @param endpoints `host:port`, with `http://`, `https://`, `unix://`, `unixs://` or nothing before it
-/// @param login who asks; empty for nobody
-/// @param tls for all endpoints in its scope; if empty, those whose scheme asks for TLS have it, with the
-///     authorities that Java trusts, and all have it if the first one's does; the rest is cleartext
-/// @param dialTimeout how long connecting and logging in may take before [Client#connect] gives up
-/// @param dialing whether [Client#connect] waits until some endpoint is connected
-/// @param keepAlive how a member that hangs is found out
-/// @param limits of messages
-/// @param clusters which are put up with
-/// @param syncInterval how often the endpoints are replaced by what the members say of themselves; zero for
-///     never
-/// @param timeout that each request has unless a view says otherwise; zero for none
-/// @param metadata goes with each attempt of each request; asked for it each time. If it throws, the request fails
-///     as if no member could be reached
-/// @param executor runs what each [WatchListener], [LeaseListener] and [java.util.concurrent.Flow.Subscriber] is
-///     told; if it is empty, or refuses, threads of the client's own do. Those run all the rest, so that requests
-///     and renewals go on however busy the executor is: also futures' dependents, and what is told of views and
-///     elections. All of that may block, as there is always another thread
+/// @param endpoints each as `host:port`, optionally prefixed with `http://`, `https://`, `unix://` or `unixs://`
+/// @param login the credentials; empty for unauthenticated requests
+/// @param tls the TLS settings for all endpoints in their scope. If empty, endpoints with a TLS scheme use TLS with the
+///     JVM's trusted CAs, and all endpoints do if the first one has a TLS scheme; the rest use plaintext
+/// @param dialTimeout how long connecting and authenticating may take before [Client#connect] fails
+/// @param dialing whether [Client#connect] blocks until an endpoint is connected
+/// @param keepAlive how an unresponsive member is detected
+/// @param limits the message size limits
+/// @param clusters which cluster versions are accepted
+/// @param syncInterval how often the endpoints are replaced with the members' advertised client URLs; zero for never
+/// @param timeout the timeout of each request unless a view overrides it; zero for none
+/// @param metadata supplies gRPC metadata, and is called for every attempt of every request. If it throws, the request
+///     fails as if no member were reachable
+/// @param observer notified of each completed request
+/// @param executor runs the callbacks of each [WatchListener], [LeaseListener] and
+///     [java.util.concurrent.Flow.Subscriber]. If it is empty or rejects a task, the client's own threads run them.
+///     Those threads also run everything else, including dependents of futures and the callbacks of views and
+///     elections, so requests and lease renewals proceed however busy the executor is. Code on them may block, because
+///     the pool always adds another thread
 public record ClientConfig(
         List<String> endpoints,
         Optional<Login> login,
@@ -42,7 +43,7 @@ public record ClientConfig(
         Observer observer,
         Optional<Executor> executor) {
 
-    /// A user of the cluster.
+    /// The credentials of an etcd user.
     public record Login(String user, String password) {
         @Override
         public String toString() {
@@ -50,23 +51,23 @@ public record ClientConfig(
         }
     }
 
-    /// Whether to wait for a connection.
+    /// Whether [Client#connect] waits for a connection.
     public enum Dialing {
         IN_BACKGROUND,
         UNTIL_CONNECTED
     }
 
-    /// Which versions are put up with.
+    /// Which cluster versions the client accepts.
     public enum Clusters {
         ANY,
-        /// Refuses clusters older than 3.2.
+        /// Rejects clusters older than 3.2.
         SUPPORTED
     }
 
-    /// A connection that has been silent for `interval` is asked for a sign of life, and given up if none
-    /// comes for `timeout`.
+    /// Connection keep-alive settings. A connection that has been silent for `interval` is probed, and is closed if no
+    /// response arrives within `timeout`.
     public record KeepAliveConfig(Duration interval, Duration timeout, Asks asks) {
-        /// Which connections are asked.
+        /// Which connections are probed.
         public enum Asks {
             NEVER,
             WITH_OPEN_CALLS,
@@ -74,7 +75,7 @@ public record ClientConfig(
         }
     }
 
-    /// The largest messages in bytes; those that this side sends must be smaller than those it takes.
+    /// The maximum message sizes in bytes. The send limit must not exceed the receive limit.
     public record Limits(int sendBytes, int receiveBytes) {
         public static final int DEFAULT_SEND_BYTES = 2 << 20;
 
@@ -89,15 +90,15 @@ public record ClientConfig(
         }
     }
 
-    /// Is told of every request that ended, for metrics; must return at once.
+    /// A metrics callback, invoked for every completed request. It must not block.
     @FunctionalInterface
     public interface Observer {
-        /// A request has ended.
+        /// Called when a request has completed.
         ///
-        /// @param method as in `etcdserverpb.KV/Range`
-        /// @param endpoint that was asked last; empty if none was
-        /// @param outcome `OK`, or gRPC's name of the code
-        /// @param attempts how often it was sent
+        /// @param method the full gRPC method name, such as `etcdserverpb.KV/Range`
+        /// @param endpoint the endpoint of the last attempt; empty if there was none
+        /// @param outcome `OK`, or the name of the gRPC status code
+        /// @param attempts how many times the request was sent
         void ended(String method, String endpoint, String outcome, Duration took, int attempts);
     }
 

@@ -1,12 +1,12 @@
 package dev.cetera.client;
 
-/// Something that this side found out by itself, in the words of etcd's own client.
+/// An error that the client detected itself. The messages are those of etcd's Go client.
 public final class ClientException extends EtcdException {
     private static final long serialVersionUID = 1;
 
     private final Reason reason;
 
-    /// What it found out.
+    /// The condition that the client detected.
     public enum Reason {
         NO_ENDPOINTS("etcdclient: no available endpoints"),
         OLD_CLUSTER("etcdclient: old cluster version"),

@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The client was closed: "grpc: the client connection is closing".
+/// The client was closed. The message is "grpc: the client connection is closing".
 public final class ClosedException extends EtcdException {
     private static final long serialVersionUID = 1;
 

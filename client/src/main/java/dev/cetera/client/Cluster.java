@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Who is a member. Blocking, as [KV] is.
+/// The Cluster service: lists and changes the membership. Methods block, like those of [KV].
 public final class Cluster {
     private final CallInvoker calls;
 
@@ -19,10 +19,10 @@ public final class Cluster {
         this.calls = calls;
     }
 
-    /// A member.
+    /// A cluster member.
     ///
-    /// @param id unsigned
-    /// @param name empty before it was first started
+    /// @param id the member ID, unsigned
+    /// @param name empty until the member has started for the first time
     public record Member(long id, String name, List<String> peerUrls, List<String> clientUrls, Role role) {
         public Member {
             peerUrls = List.copyOf(peerUrls);
@@ -30,20 +30,20 @@ public final class Cluster {
         }
     }
 
-    /// Whether a member's voice counts.
+    /// Whether a member votes or is a learner.
     public enum Role {
         VOTER,
         LEARNER
     }
 
-    /// All members.
+    /// The members of the cluster.
     public record ListResponse(Header header, List<Member> members) {
         public ListResponse {
             members = List.copyOf(members);
         }
     }
 
-    /// The new one, and all.
+    /// The added member, and all members of the cluster.
     public record AddResponse(Header header, Member member, List<Member> members) {
         public AddResponse {
             members = List.copyOf(members);
@@ -66,7 +66,7 @@ public final class Cluster {
         return CallInvoker.await(async().add(peerUrls, Role.VOTER));
     }
 
-    /// Needs a cluster that has learners.
+    /// Adds a learner. Requires a cluster version that supports learners.
     public AddResponse addLearner(List<String> peerUrls) {
         return CallInvoker.await(async().add(peerUrls, Role.LEARNER));
     }
@@ -79,12 +79,12 @@ public final class Cluster {
         return CallInvoker.await(async().update(id, peerUrls));
     }
 
-    /// Needs a cluster that has learners.
+    /// Promotes a learner to a voting member. Requires a cluster version that supports learners.
     public ListResponse promote(long id) {
         return CallInvoker.await(async().promote(id));
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [Cluster].
     public final class Async {
         private Async() {}
 

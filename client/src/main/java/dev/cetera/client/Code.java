@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The kinds of failure, by gRPC's names and numbers.
+/// The gRPC status codes of failures, with gRPC's names and numbers.
 public enum Code {
     CANCELED(1),
     UNKNOWN(2),

@@ -1,12 +1,13 @@
 package dev.cetera.client;
 
-/// How to compact.
+/// Options for a compaction.
 ///
-/// @param waits for what the answer waits
+/// @param waits what must have happened before the member responds
 public record CompactOption(Waits waits) {
     public static final CompactOption DEFAULTS = new CompactOption(Waits.UNTIL_AGREED);
 
-    /// `UNTIL_REMOVED` answers only when the member that was asked has taken the old revisions off its disk.
+    /// When the member responds. With `UNTIL_REMOVED` (etcd's `physical` flag), the member that received the request
+    /// responds only after it has removed the compacted revisions from its backend.
     public enum Waits {
         UNTIL_AGREED,
         UNTIL_REMOVED

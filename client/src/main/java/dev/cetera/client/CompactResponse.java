@@ -1,4 +1,4 @@
 package dev.cetera.client;
 
-/// History up to the revision is gone, or will be.
+/// The response to a compaction: the history up to the requested revision has been removed, or will be.
 public record CompactResponse(Header header) {}

@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import dev.cetera.api.Refusal;
 
-/// A watch asked for history that is gone.
+/// A watch needs a revision that has been compacted.
 public final class CompactedException extends RefusedException {
     private static final long serialVersionUID = 1;
     private final long compactRevision;
@@ -14,12 +14,12 @@ public final class CompactedException extends RefusedException {
         this.header = header;
     }
 
-    /// Up to here history is gone; what came later is still there.
+    /// Returns the revision up to which history is compacted; later history is still available.
     public long compactRevision() {
         return compactRevision;
     }
 
-    /// Of the answer that said so. Members of etcd give it no revision.
+    /// Returns the header of the response that reported the compaction. etcd members leave its revision unset.
     public Header header() {
         return header;
     }

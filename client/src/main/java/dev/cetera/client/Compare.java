@@ -1,9 +1,9 @@
 package dev.cetera.client;
 
-/// One condition of a [Txn]: a property of a key, or of every key in a range, compared with an operand. A key
-/// that does not exist has version, revisions and lease 0, and is equal to no value.
+/// A condition of a [Txn]: compares a property of a key, or of every key in a range, with an operand. A missing key has
+/// 0 as its version, revisions and lease, and equals no value.
 public record Compare(KeyRange keys, Property property, Relation relation, Operand operand) {
-    /// What of a key is looked at.
+    /// The property of the key to compare (etcd's compare target).
     public enum Property {
         VERSION,
         CREATE_REVISION,
@@ -12,7 +12,7 @@ public record Compare(KeyRange keys, Property property, Relation relation, Opera
         LEASE
     }
 
-    /// How it must stand to the operand.
+    /// The comparison operator.
     public enum Relation {
         EQUAL,
         GREATER,
@@ -20,7 +20,7 @@ public record Compare(KeyRange keys, Property property, Relation relation, Opera
         NOT_EQUAL
     }
 
-    /// What it is compared with: bytes for [Property#VALUE], a number for all others.
+    /// The right-hand side of a comparison: bytes for [Property#VALUE], a number for all other properties.
     public sealed interface Operand {
         record Numeral(long number) implements Operand {}
 
@@ -73,17 +73,17 @@ public record Compare(KeyRange keys, Property property, Relation relation, Opera
         return new Binary(keys);
     }
 
-    /// The key exists.
+    /// Returns a condition that holds if the key exists.
     public static Compare exists(Key key) {
         return version(key).greaterThan(0);
     }
 
-    /// The key does not exist.
+    /// Returns a condition that holds if the key does not exist.
     public static Compare missing(Key key) {
         return version(key).equalTo(0);
     }
 
-    /// A comparison that lacks its operand.
+    /// A numeric comparison that still needs its operator and operand.
     public record Numeric(KeyRange keys, Property property) {
         public Compare equalTo(long number) {
             return with(Relation.EQUAL, number);
@@ -106,7 +106,7 @@ public record Compare(KeyRange keys, Property property, Relation relation, Opera
         }
     }
 
-    /// A comparison of values that lacks its operand.
+    /// A value comparison that still needs its operator and operand.
     public record Binary(KeyRange keys) {
         public Compare equalTo(Value value) {
             return with(Relation.EQUAL, value);

@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The way to a member failed: refused, reset, cut, or given up because nothing came back.
+/// The connection to a member failed: it was refused, reset or dropped, or the client closed it as unresponsive.
 public final class ConnectionException extends EtcdException {
     private static final long serialVersionUID = 1;
 

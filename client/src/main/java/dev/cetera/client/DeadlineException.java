@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The caller's time ran out: "context deadline exceeded".
+/// The caller's deadline expired. The message is "context deadline exceeded".
 public final class DeadlineException extends EtcdException {
     private static final long serialVersionUID = 1;
 
@@ -8,7 +8,7 @@ public final class DeadlineException extends EtcdException {
         super(Code.DEADLINE_EXCEEDED, "context deadline exceeded", fate);
     }
 
-    /// For what waits by itself, as recipes do.
+    /// Creates an instance for code that does its own waiting, such as the concurrency recipes.
     public static DeadlineException of(Fate fate) {
         return new DeadlineException(fate);
     }

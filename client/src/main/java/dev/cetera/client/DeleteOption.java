@@ -1,8 +1,8 @@
 package dev.cetera.client;
 
-/// How to delete.
+/// Options for a delete.
 ///
-/// @param previous whether the answer has what was there before
+/// @param previous whether the response includes the deleted key-value pairs
 public record DeleteOption(Previous previous) {
     public static final DeleteOption DEFAULTS = new DeleteOption(Previous.LEFT_OUT);
 

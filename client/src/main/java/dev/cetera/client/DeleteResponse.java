@@ -2,10 +2,10 @@ package dev.cetera.client;
 
 import java.util.List;
 
-/// What a [Op.Delete] removed.
+/// The response to an [Op.Delete].
 ///
-/// @param deleted how many keys went
-/// @param previous what they were, if that was asked for
+/// @param deleted the number of deleted keys
+/// @param previous the deleted key-value pairs, if requested
 public record DeleteResponse(Header header, long deleted, List<KeyValue> previous) implements OpResponse {
     public DeleteResponse {
         previous = List.copyOf(previous);

@@ -10,7 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// The members' election service: they do the waiting. Blocking, as [KV] is.
+/// The server-side Election service, in which the member waits on the candidate's behalf. Methods block, like those of
+/// [KV].
 public final class ElectionService {
     private final CallInvoker calls;
 
@@ -18,18 +19,18 @@ public final class ElectionService {
         this.calls = calls;
     }
 
-    /// What proves that an election was won.
+    /// The proof of leadership of an election.
     ///
-    /// @param revision at which the candidate's key was made
+    /// @param revision the create revision of the candidate's key
     public record LeaderKey(Key name, Key key, long revision, long lease) {}
 
-    /// An election was won.
+    /// The response to a successful campaign.
     public record CampaignResponse(Header header, LeaderKey leader) {}
 
-    /// The leader's key and what it proclaims.
+    /// The leader's key and its proclaimed value.
     public record LeaderResponse(Header header, KeyValue leader) {}
 
-    /// It is done.
+    /// The response to a request that returns only a header.
     public record DoneResponse(Header header) {}
 
     public Async async() {
@@ -40,9 +41,9 @@ public final class ElectionService {
         return new ElectionService(calls.within(timeout));
     }
 
-    /// Waits until the election is won.
+    /// Blocks until the caller is elected.
     ///
-    /// @param lease the office goes when this does
+    /// @param lease leadership ends when this lease expires or is revoked
     public CampaignResponse campaign(Key name, long lease, Value proclamation) {
         return CallInvoker.await(async().campaign(name, lease, proclamation));
     }
@@ -51,7 +52,7 @@ public final class ElectionService {
         return CallInvoker.await(async().proclaim(leader, proclamation));
     }
 
-    /// Refused with "election: no leader" if there is none.
+    /// Returns the current leader. Fails with "election: no leader" if there is none.
     public LeaderResponse leader(Key name) {
         return CallInvoker.await(async().leader(name));
     }
@@ -60,14 +61,14 @@ public final class ElectionService {
         return CallInvoker.await(async().resign(leader));
     }
 
-    /// Tells of the leader there is, and then of each new leader and proclamation, by one thread at a time. Goes
-    /// on over other members when one fails, or has lost the others. Of those that follow one another quickly some
-    /// may be left out, never the last.
+    /// Notifies `listener` of the current leader, and then of each new leader and proclamation, on one thread at a
+    /// time. Fails over to another member when one fails or is partitioned from the cluster. Updates in quick
+    /// succession may be skipped, but the latest is always delivered.
     public Observing observe(Key name, Consumer<LeaderResponse> listener) {
         return new LeaderStream(calls.untimed().requiringLeader(), name, listener).begin();
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [ElectionService].
     public final class Async {
         private Async() {}
 

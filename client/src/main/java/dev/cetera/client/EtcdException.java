@@ -3,7 +3,8 @@ package dev.cetera.client;
 import dev.cetera.api.Refusal;
 import dev.cetera.client.transport.CallFailure;
 
-/// Why something was not done. The message is etcd's own text, without decoration; [#code] is gRPC's.
+/// The base class of the client's failures. The message is etcd's own text, with nothing added; [#code] is the gRPC
+/// status code.
 public abstract sealed class EtcdException extends RuntimeException
         permits RefusedException,
                 ConnectionException,
@@ -17,11 +18,11 @@ public abstract sealed class EtcdException extends RuntimeException
     private final Code code;
     private final Fate fate;
 
-    /// What became of a request that has no answer.
+    /// The outcome of a failed request.
     public enum Fate {
-        /// It was surely not applied.
+        /// The request was definitely not applied.
         NOT_APPLIED,
-        /// It may have been applied, may still be, or not.
+        /// The request may have been applied, may be applied later, or may never be.
         UNKNOWN
     }
 
@@ -35,32 +36,32 @@ public abstract sealed class EtcdException extends RuntimeException
         return code;
     }
 
-    /// The text alone, never null.
+    /// Returns the error message, never null.
     public String text() {
         return String.valueOf(getMessage());
     }
 
-    /// Whether a write that failed like this may have been done all the same.
+    /// Returns whether a write that failed with this exception may nevertheless have been applied.
     public Fate fate() {
         return fate;
     }
 
-    /// Whether the same may go better a little later: a member, or the way to it, has failed, took too long or had
-    /// too much to do. What became of a write meanwhile, [#fate] tells.
+    /// Returns whether the failure is transient, so that a later retry may succeed: a member or the connection to it
+    /// failed, timed out or was overloaded. Check [#fate] for the outcome of a write.
     public boolean mayPass() {
         return code == Code.UNAVAILABLE
                 || this instanceof DeadlineException
                 || text().equals(Refusal.TOO_MANY_REQUESTS.text());
     }
 
-    /// Whether a connection was closed or a call given up on this side, rather than that something went wrong.
+    /// Returns whether the client itself closed the connection or canceled the call, as opposed to an actual failure.
     public boolean isConnectionCanceled() {
         return code == Code.CANCELED
                 || text().equals("transport is closing")
                 || text().contains("grpc: the client connection is closing");
     }
 
-    /// As the method of the same name, for any throwable.
+    /// Applies the test of [#isConnectionCanceled()] to any throwable.
     public static boolean isConnectionCanceled(Throwable thrown) {
         return thrown instanceof EtcdException e
                 ? e.isConnectionCanceled()

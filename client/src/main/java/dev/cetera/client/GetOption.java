@@ -1,9 +1,9 @@
 package dev.cetera.client;
 
-/// How to read. Revisions of 0 and a limit of 0 mean none.
+/// Options for a range request. A revision or limit of 0 means unset.
 ///
-/// @param revision reads the store as it was then
-/// @param limit at most so many keys
+/// @param revision the revision at which to read the store
+/// @param limit the maximum number of keys to return
 public record GetOption(
         long revision,
         long limit,
@@ -15,11 +15,11 @@ public record GetOption(
         long maxModRevision,
         long minCreateRevision,
         long maxCreateRevision) {
-    /// Linearizable, everything, by key.
+    /// A linearizable read of all keys and values in the range, in key order.
     public static final GetOption DEFAULTS = new GetOption(
             0, 0, SortTarget.KEY, SortOrder.NONE, Consistency.LINEARIZABLE, Content.KEYS_AND_VALUES, 0, 0, 0, 0);
 
-    /// What to sort by.
+    /// The field to sort by.
     public enum SortTarget {
         KEY,
         VERSION,
@@ -28,20 +28,20 @@ public record GetOption(
         VALUE
     }
 
-    /// `NONE` leaves the order of keys.
+    /// The sort direction; `NONE` keeps key order.
     public enum SortOrder {
         NONE,
         ASCENDING,
         DESCENDING
     }
 
-    /// `SERIALIZABLE` is answered by any member from what it has, which may be old.
+    /// The consistency of a read. Any member serves a `SERIALIZABLE` read from its local state, which may be stale.
     public enum Consistency {
         LINEARIZABLE,
         SERIALIZABLE
     }
 
-    /// What comes back of each key.
+    /// What the response contains for each key.
     public enum Content {
         KEYS_AND_VALUES,
         KEYS,
@@ -126,7 +126,7 @@ public record GetOption(
                 maxCreateRevision);
     }
 
-    /// Only keys whose last change lies in this range, both ends included; 0 for no bound.
+    /// Returns a copy that selects only keys whose mod revision is within the inclusive bounds; 0 means unbounded.
     public GetOption withModRevisions(long least, long most) {
         return new GetOption(
                 revision,
@@ -141,18 +141,18 @@ public record GetOption(
                 maxCreateRevision);
     }
 
-    /// Only keys that were made in this range, both ends included; 0 for no bound.
+    /// Returns a copy that selects only keys whose create revision is within the inclusive bounds; 0 means unbounded.
     public GetOption withCreateRevisions(long least, long most) {
         return new GetOption(
                 revision, limit, sortBy, order, consistency, content, minModRevision, maxModRevision, least, most);
     }
 
-    /// Of a range, only the key that comes first by `target`.
+    /// Returns options that select only the first key of a range, sorted by `target`.
     public static GetOption firstBy(SortTarget target) {
         return DEFAULTS.withSort(target, SortOrder.ASCENDING).withLimit(1);
     }
 
-    /// Of a range, only the key that comes last by `target`.
+    /// Returns options that select only the last key of a range, sorted by `target`.
     public static GetOption lastBy(SortTarget target) {
         return DEFAULTS.withSort(target, SortOrder.DESCENDING).withLimit(1);
     }

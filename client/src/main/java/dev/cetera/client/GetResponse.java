@@ -3,16 +3,16 @@ package dev.cetera.client;
 import java.util.List;
 import java.util.Optional;
 
-/// What a [Op.Get] found.
+/// The response to an [Op.Get].
 ///
-/// @param more whether a limit left some out
-/// @param count all that are in the range, also those that a limit left out
+/// @param more whether the limit truncated the result
+/// @param count the number of keys in the range, including those beyond the limit
 public record GetResponse(Header header, List<KeyValue> kvs, boolean more, long count) implements OpResponse {
     public GetResponse {
         kvs = List.copyOf(kvs);
     }
 
-    /// The first, or only, one.
+    /// Returns the first key-value pair, if there is one.
     public Optional<KeyValue> first() {
         return kvs.isEmpty() ? Optional.empty() : Optional.of(kvs.get(0));
     }

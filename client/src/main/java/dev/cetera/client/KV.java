@@ -2,8 +2,8 @@ package dev.cetera.client;
 
 import java.time.Duration;
 
-/// Keys and values. Every method waits for its answer, and throws an [EtcdException] if there is none; an
-/// interrupt gives up the call. Immutable, for any thread, virtual ones among them.
+/// The KV service. Every method blocks until the response arrives and throws an [EtcdException] on failure; an
+/// interrupt cancels the call. Immutable, and safe for use by any thread, including virtual threads.
 ///
 /// ```java
 /// try (var client = Client.connect("http://localhost:2379")) {
@@ -18,7 +18,7 @@ public final class KV {
         this.async = async;
     }
 
-    /// The blocking form of `async`.
+    /// Returns a blocking view of `async`.
     public static KV over(AsyncKV async) {
         return new KV(async);
     }
@@ -27,7 +27,7 @@ public final class KV {
         return async;
     }
 
-    /// The same, each call of which has so much time, all attempts together.
+    /// Returns a view that applies `timeout` to each call, including all its retries.
     public KV within(Duration timeout) {
         return new KV(async.within(timeout));
     }
@@ -92,7 +92,7 @@ public final class KV {
         return CallInvoker.await(async.commit(txn));
     }
 
-    /// Gives up all history before `revision`.
+    /// Discards all history before `revision`.
     public CompactResponse compact(long revision) {
         return compact(revision, CompactOption.DEFAULTS);
     }
@@ -101,7 +101,7 @@ public final class KV {
         return CallInvoker.await(async.compact(revision, option));
     }
 
-    /// Any operation.
+    /// Executes an operation of any type.
     public OpResponse run(Op op) {
         return CallInvoker.await(async.run(op));
     }

@@ -2,18 +2,18 @@ package dev.cetera.client;
 
 import java.util.concurrent.CompletableFuture;
 
-/// A lease that is being kept alive.
+/// A handle to a lease that the client is keeping alive.
 public interface KeepAlive extends AutoCloseable {
     long leaseId();
 
-    /// Whether it may still be relied upon, by this side's clock.
+    /// Returns whether the lease can still be relied on, according to the local clock.
     boolean isAlive();
 
-    /// Done with the reason when the lease is lost, at the latest when [LeaseListener#onLost] is told; never
-    /// if it is closed.
+    /// Returns a future that completes with the cause when the lease is lost, no later than the call of
+    /// [LeaseListener#onLost]. It never completes if this handle is closed first.
     CompletableFuture<EtcdException> lost();
 
-    /// No more renewals. The lease itself goes when its time is over, or when it is revoked.
+    /// Stops renewing the lease. The lease itself remains until it expires or is revoked.
     @Override
     void close();
 }

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// A key: a string of bytes, ordered as unsigned bytes. Immutable; what it is made from is copied.
+/// A key: a byte string with unsigned lexicographic ordering. Immutable; factory methods copy their input.
 public final class Key implements Comparable<Key> {
-    /// The key of no bytes. The server takes it for no key; it is good as a prefix, for "everything".
+    /// The empty key. The server treats it as a missing key; as a prefix, it matches all keys.
     public static final Key EMPTY = new Key(ByteString.EMPTY);
 
     private final ByteString content;
@@ -15,7 +15,7 @@ public final class Key implements Comparable<Key> {
         this.content = content;
     }
 
-    /// The bytes of `text` in UTF-8.
+    /// Returns the UTF-8 encoding of `text` as a key.
     public static Key of(String text) {
         return new Key(ByteString.copyFromUtf8(text));
     }
@@ -24,7 +24,7 @@ public final class Key implements Comparable<Key> {
         return new Key(ByteString.copyFrom(bytes));
     }
 
-    /// The bytes that remain in `buffer`, whose position stays.
+    /// Copies the remaining bytes of `buffer` without changing its position.
     public static Key of(ByteBuffer buffer) {
         return new Key(ByteString.copyFrom(buffer.duplicate()));
     }
@@ -41,13 +41,13 @@ public final class Key implements Comparable<Key> {
         return content.startsWith(prefix.content);
     }
 
-    /// This key without its first `length` bytes.
+    /// Returns this key without its first `length` bytes.
     public Key without(int length) {
         return new Key(content.substring(length));
     }
 
-    /// The smallest key that is greater than every key with this prefix, or the single byte 0, which as the
-    /// end of a range means that there is none.
+    /// Returns the smallest key that is greater than every key with this prefix. If there is none, returns the single
+    /// byte 0, which as a range end means unbounded.
     public Key prefixEnd() {
         for (int i = content.size() - 1; i >= 0; i--) {
             if (content.byteAt(i) != (byte) 0xff) {
@@ -59,7 +59,7 @@ public final class Key implements Comparable<Key> {
         return KeyRange.NO_END;
     }
 
-    /// The smallest key that is greater than this one.
+    /// Returns the smallest key that is greater than this one.
     public Key next() {
         return new Key(content.concat(ByteString.copyFrom(new byte[1])));
     }
@@ -76,12 +76,12 @@ public final class Key implements Comparable<Key> {
         return content.toByteArray();
     }
 
-    /// Read-only.
+    /// Returns the bytes as a read-only buffer.
     public ByteBuffer buffer() {
         return content.asReadOnlyByteBuffer();
     }
 
-    /// The bytes as UTF-8; what is not UTF-8 becomes U+FFFD.
+    /// Decodes the bytes as UTF-8, replacing malformed input with U+FFFD.
     public String string() {
         return content.toString(StandardCharsets.UTF_8);
     }

@@ -1,11 +1,11 @@
 package dev.cetera.client;
 
-/// Which keys a request is about: one key, those with a prefix, those from a key on, or those between two.
-/// `end` is exclusive; empty means `key` alone, a single byte 0 means that there is no end.
+/// The keys that a request addresses: a single key, a prefix, all keys from a key on, or an interval. `end` is
+/// exclusive. An empty `end` selects `key` alone, and the single byte 0 means unbounded.
 public record KeyRange(Key key, Key end) {
     static final Key NO_END = Key.of(new byte[1]);
 
-    /// One key.
+    /// Returns the range that contains only `key`.
     public static KeyRange of(Key key) {
         return new KeyRange(key, Key.EMPTY);
     }
@@ -14,7 +14,7 @@ public record KeyRange(Key key, Key end) {
         return of(Key.of(key));
     }
 
-    /// All keys that begin with `prefix`; all there are if it is empty.
+    /// Returns the range of keys that start with `prefix`; an empty prefix selects all keys.
     public static KeyRange prefix(Key prefix) {
         return prefix.isEmpty() ? all() : new KeyRange(prefix, prefix.prefixEnd());
     }
@@ -23,12 +23,12 @@ public record KeyRange(Key key, Key end) {
         return prefix(Key.of(prefix));
     }
 
-    /// All keys that are not less than `key`.
+    /// Returns the range of keys greater than or equal to `key`.
     public static KeyRange from(Key key) {
         return new KeyRange(key.isEmpty() ? NO_END : key, NO_END);
     }
 
-    /// From `first` up to and without `end`.
+    /// Returns the range from `first`, inclusive, to `end`, exclusive.
     public static KeyRange between(Key first, Key end) {
         return new KeyRange(first, end);
     }
@@ -41,7 +41,7 @@ public record KeyRange(Key key, Key end) {
         return end.isEmpty();
     }
 
-    /// Whether it has no end, so that every key from `key` on is in it.
+    /// Returns whether the range has no upper bound, and so contains every key from `key` on.
     public boolean isOpen() {
         return end.equals(NO_END);
     }

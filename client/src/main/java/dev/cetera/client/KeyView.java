@@ -17,11 +17,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of a range as they are, kept here: listed once, then watched. Reads cost nothing and may be a
-/// little old; [#awaitRevision] makes them as new as a given answer. If the history that the watch needs is
-/// compacted away, the range is listed again, and listeners are told what is different. Guarded by its lock.
+/// A local cache of a key range, listed once and then kept current by a watch. Reads send no request and may be
+/// slightly stale; [#awaitRevision] waits until the view is as recent as a given response. If the history that the
+/// watch needs is compacted, the range is listed again and listeners receive the differences. Thread-safe: guarded by
+/// its lock.
 ///
-/// All this happens on threads of the client's own, so that the application's may wait for a revision.
+/// Updates run on the client's own threads, so application threads may block waiting for a revision.
 public final class KeyView implements AutoCloseable {
     private static final int PAGE = 1000;
     private static final Duration PAUSE = Duration.ofMillis(200);
@@ -73,7 +74,7 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// All keys, in their order, as they were at one revision.
+    /// Returns all key-value pairs in key order, as of a single revision.
     public List<KeyValue> all() {
         lock.lock();
         try {
@@ -92,7 +93,7 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// Everything up to here is in it.
+    /// Returns the revision up to which the view contains every change.
     public long revision() {
         lock.lock();
         try {
@@ -102,8 +103,8 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// Waits until a key of the range has changed at `wanted` or later, or progress was told: so ask for the
-    /// revision of a change that one knows to be in the range. False if the time is over first.
+    /// Blocks until the view has seen a change in its range, or a progress notification, at revision `wanted` or later.
+    /// Pass the revision of a change that is known to be in the range. Returns false if the timeout expires first.
     public boolean awaitRevision(long wanted, Duration limit) {
         long left = limit.toNanos();
         lock.lock();
@@ -123,12 +124,14 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    /// Is told of changes, after they are in the view; by one thread at a time. The view goes on when it returns.
+    /// Registers a listener that is called after changes are applied to the view, on one thread at a time. The view
+    /// does not advance until the listener returns.
     public void onChange(Consumer<List<WatchEvent>> listener) {
         listeners.add(listener);
     }
 
-    /// Done with the reason if the view ends by itself: refused, or the client was closed.
+    /// Returns a future that completes with the cause if the view terminates on its own: a member rejected it, or the
+    /// client was closed.
     public CompletableFuture<EtcdException> ended() {
         return ended;
     }

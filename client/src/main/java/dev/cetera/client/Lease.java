@@ -11,7 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Leases: keys attached to one go when it is revoked or not kept alive. Blocking, as [KV] is.
+/// The Lease service. Keys attached to a lease are deleted when it is revoked or expires. Methods block, like those of
+/// [KV].
 public final class Lease {
     private final CallInvoker calls;
     private final KeepAliveManager keepAlives;
@@ -21,21 +22,20 @@ public final class Lease {
         this.keepAlives = keepAlives;
     }
 
-    /// What was granted.
+    /// The response to a lease grant.
     ///
-    /// @param ttl in seconds; the server may give more than was asked for
-    /// @param askedNanos [System#nanoTime] before the request left: the lease lives at least `ttl` from then
-    ///     on
+    /// @param ttl the granted TTL in seconds, which may exceed the requested one
+    /// @param askedNanos [System#nanoTime] before the request was sent; the lease lives for at least `ttl` from then
     public record GrantResponse(Header header, long id, long ttl, long askedNanos) {}
 
-    /// The lease and its keys are gone.
+    /// The response to a revocation: the lease and its keys have been deleted.
     public record RevokeResponse(Header header) {}
 
-    /// What is left of a lease.
+    /// The remaining lifetime of a lease.
     ///
-    /// @param ttl remaining seconds; -1 if there is no such lease
-    /// @param grantedTtl seconds
-    /// @param keys attached to it, if they were asked for
+    /// @param ttl the remaining seconds; -1 if the lease does not exist
+    /// @param grantedTtl the granted TTL in seconds
+    /// @param keys the attached keys, if requested
     public record TimeToLiveResponse(Header header, long id, long ttl, long grantedTtl, List<Key> keys) {
         public TimeToLiveResponse {
             keys = List.copyOf(keys);
@@ -46,19 +46,19 @@ public final class Lease {
         }
     }
 
-    /// All leases of the cluster.
+    /// The IDs of all leases in the cluster.
     public record LeasesResponse(Header header, List<Long> ids) {
         public LeasesResponse {
             ids = List.copyOf(ids);
         }
     }
 
-    /// A lease was renewed.
+    /// The response to a lease renewal.
     ///
-    /// @param ttl in seconds, from when the renewal was asked for
+    /// @param ttl the TTL in seconds, counted from when the renewal was requested
     public record KeepAliveResponse(Header header, long id, long ttl) {}
 
-    /// Whether the keys of a lease are listed.
+    /// Whether a time-to-live response lists the keys attached to the lease.
     public enum Keys {
         LEFT_OUT,
         LISTED
@@ -72,16 +72,16 @@ public final class Lease {
         return new Lease(calls.within(timeout), keepAlives);
     }
 
-    /// Grants a lease with an id of the server's choice.
+    /// Grants a lease with an ID that the server chooses.
     ///
-    /// @param ttl at least a second; fractions count as a whole one
+    /// @param ttl at least one second; rounded up to whole seconds
     public GrantResponse grant(Duration ttl) {
         return CallInvoker.await(async().grant(ttl));
     }
 
-    /// Grants a lease with a given id.
+    /// Grants a lease with the given ID.
     ///
-    /// @param id not 0; refused if there is such a lease
+    /// @param id not 0; the request fails if a lease with this ID exists
     public GrantResponse grant(Duration ttl, long id) {
         return CallInvoker.await(async().grant(ttl, id));
     }
@@ -102,18 +102,18 @@ public final class Lease {
         return CallInvoker.await(async().leases());
     }
 
-    /// Renews once; refused with "requested lease not found" if it is gone.
+    /// Renews a lease once. Fails with "requested lease not found" if the lease no longer exists.
     public KeepAliveResponse keepAliveOnce(long id) {
         return CallInvoker.await(async().keepAliveOnce(id));
     }
 
-    /// Renews a lease until it is closed or lost. `granted` tells from when the lease has lived, so that its
-    /// loss is noticed even if no renewal ever gets through.
+    /// Renews a lease until the handle is closed or the lease is lost. `granted` supplies the start of the lease's
+    /// lifetime, so that its loss is detected even if no renewal ever succeeds.
     public KeepAlive keepAlive(GrantResponse granted, LeaseListener listener) {
         return keepAlives.keep(granted.id(), granted.askedNanos(), granted.ttl(), listener);
     }
 
-    /// Renews a lease that somebody else granted. Until the first renewal nobody here knows how long it lives.
+    /// Keeps alive a lease that was granted elsewhere. Its remaining TTL is unknown until the first renewal.
     public KeepAlive keepAlive(long id, LeaseListener listener) {
         return keepAlives.keep(id, listener);
     }
@@ -123,7 +123,7 @@ public final class Lease {
         return keepAlive(grant(ttl), listener);
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [Lease].
     public final class Async {
         private Async() {}
 

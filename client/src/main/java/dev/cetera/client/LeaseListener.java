@@ -1,13 +1,14 @@
 package dev.cetera.client;
 
-/// Hears what becomes of a lease that is kept alive; by one thread at a time.
+/// Callbacks for a lease that is being kept alive, invoked on one thread at a time.
 @FunctionalInterface
 public interface LeaseListener {
-    /// A renewal got through.
+    /// Called after each successful renewal.
     default void onRenewed(Lease.KeepAliveResponse renewal) {}
 
-    /// The lease is gone, or must be taken to be: this comes before the members give what it held to anybody
-    /// else, by this side's clock and with some time to spare. Comes once, and nothing after it. It is late if the
-    /// application's own executor is busy, for which [KeepAlive#lost] and [KeepAlive#isAlive] don't wait.
+    /// Called when the lease is gone or must be presumed gone. By the local clock, and with a safety margin, this
+    /// happens before the cluster can give anything that the lease held to another client. It is called once and is the
+    /// last callback. A busy application executor delays it, but does not delay [KeepAlive#lost] or
+    /// [KeepAlive#isAlive].
     void onLost(EtcdException why);
 }

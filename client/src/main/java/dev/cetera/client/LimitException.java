@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// A request or an answer was larger than this client allows.
+/// A request or response exceeded this client's message size limit.
 public final class LimitException extends EtcdException {
     private static final long serialVersionUID = 1;
 

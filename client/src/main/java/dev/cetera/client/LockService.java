@@ -7,7 +7,7 @@ import dev.cetera.client.transport.Repeat;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// The members' lock service: they do the waiting. Blocking, as [KV] is.
+/// The server-side Lock service, in which the member waits on the caller's behalf. Methods block, like those of [KV].
 public final class LockService {
     private final CallInvoker calls;
 
@@ -15,12 +15,12 @@ public final class LockService {
         this.calls = calls;
     }
 
-    /// The lock is had.
+    /// The response to an acquired lock.
     ///
-    /// @param key exists as long as the lock is held; to be given to [#unlock]
+    /// @param key exists while the lock is held; pass it to [#unlock]
     public record LockResponse(Header header, Key key) {}
 
-    /// It is free.
+    /// The response to a released lock.
     public record UnlockResponse(Header header) {}
 
     public Async async() {
@@ -31,9 +31,9 @@ public final class LockService {
         return new LockService(calls.within(timeout));
     }
 
-    /// Waits until the lock is had.
+    /// Blocks until the lock is acquired.
     ///
-    /// @param lease the lock goes when this does
+    /// @param lease the lock is released when this lease expires or is revoked
     public LockResponse lock(Key name, long lease) {
         return CallInvoker.await(async().lock(name, lease));
     }
@@ -42,7 +42,7 @@ public final class LockService {
         return CallInvoker.await(async().unlock(key));
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [LockService].
     public final class Async {
         private Async() {}
 
@@ -57,7 +57,8 @@ public final class LockService {
                     answer -> new LockResponse(Protos.header(answer.getHeader()), new Key(answer.getKey())));
         }
 
-        /// Not repeated: one that comes late would free what the same lease may have locked again since.
+        /// Releases a lock. The request is not retried once sent: a late duplicate would release a lock that the same
+        /// lease may have acquired again since.
         public CompletableFuture<UnlockResponse> unlock(Key key) {
             return calls.call(
                     LockGrpc.getUnlockMethod(),

@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Work on members. What concerns one member takes its endpoint, which must be one of the client's. Blocking,
-/// as [KV] is.
+/// The Maintenance service. An operation on a single member takes its endpoint, which must be one of the client's.
+/// Methods block, like those of [KV].
 public final class Maintenance {
     private final CallInvoker calls;
 
@@ -25,28 +25,28 @@ public final class Maintenance {
         this.calls = calls;
     }
 
-    /// Kinds of alarms; `NONE` stands for all of them.
+    /// The alarm types; `NONE` stands for all types.
     public enum AlarmKind {
         NONE,
         NO_SPACE,
         CORRUPT
     }
 
-    /// A raised alarm.
+    /// An active alarm.
     public record Alarm(long memberId, AlarmKind kind) {}
 
-    /// Alarms that are raised, or were turned off.
+    /// The alarms that are active, or that were disarmed.
     public record AlarmsResponse(Header header, List<Alarm> alarms) {
         public AlarmsResponse {
             alarms = List.copyOf(alarms);
         }
     }
 
-    /// How a member is.
+    /// The status of a member.
     ///
-    /// @param dbSize bytes of its file
-    /// @param leader id of the leader that it knows; 0 if none
-    /// @param raftAppliedIndex 0 from members older than 3.4, as all that follow
+    /// @param dbSize the size of its backend file in bytes
+    /// @param leader the ID of the leader that it knows; 0 if none
+    /// @param raftAppliedIndex 0 for members older than 3.4, which leave the following components unset too
     public record StatusResponse(
             Header header,
             String version,
@@ -63,17 +63,17 @@ public final class Maintenance {
         }
     }
 
-    /// Nothing but a header, which etcd 3.3 leaves out.
+    /// A response with only a header, which etcd 3.3 omits.
     public record DoneResponse(Header header) {}
 
-    /// A hash of a member's file.
+    /// The hash of a member's backend.
     ///
-    /// @param hash unsigned, of the file's content
+    /// @param hash the unsigned hash of the backend's content
     public record HashResponse(Header header, int hash) {}
 
-    /// A hash that members of the same state share.
+    /// The hash of the key-value store, which is equal on members with the same state.
     ///
-    /// @param hash unsigned, of the keys and values up to a revision
+    /// @param hash the unsigned hash of the keys and values up to a revision
     public record HashKvResponse(Header header, int hash, long compactRevision) {}
 
     public Async async() {
@@ -88,12 +88,12 @@ public final class Maintenance {
         return CallInvoker.await(async().alarms());
     }
 
-    /// Turns an alarm off; id 0 and kind `NONE` mean all.
+    /// Disarms an alarm. Member ID 0 with kind `NONE` disarms all alarms.
     public AlarmsResponse disarm(Alarm alarm) {
         return CallInvoker.await(async().disarm(alarm));
     }
 
-    /// Raises an alarm, as members do; for trials.
+    /// Raises an alarm, as a member would. Intended for testing.
     public AlarmsResponse raise(Alarm alarm) {
         return CallInvoker.await(async().raise(alarm));
     }
@@ -110,20 +110,20 @@ public final class Maintenance {
         return CallInvoker.await(async().hash(endpoint));
     }
 
-    /// The hash of keys and values.
+    /// Returns the hash of a member's keys and values.
     ///
-    /// @param revision 0 for the present one
+    /// @param revision the revision to hash up to; 0 for the current one
     public HashKvResponse hashKv(String endpoint, long revision) {
         return CallInvoker.await(async().hashKv(endpoint, revision));
     }
 
-    /// Must be asked of the leader.
+    /// Transfers leadership to another member. `endpoint` must be the leader's.
     public DoneResponse moveLeader(String endpoint, long toMember) {
         return CallInvoker.await(async().moveLeader(endpoint, toMember));
     }
 
-    /// The whole database of some member, as a file, with a checksum of 32 bytes behind it. A time limit is
-    /// one for all of it.
+    /// Streams the backend file of any one member, followed by a 32-byte checksum. A timeout applies to the whole
+    /// transfer.
     public Snapshot snapshot() {
         return Snapshot.open(calls);
     }
@@ -132,7 +132,7 @@ public final class Maintenance {
         return Snapshot.open(calls.at(endpoint));
     }
 
-    /// The same with futures.
+    /// The asynchronous form of [Maintenance].
     public final class Async {
         private Async() {}
 

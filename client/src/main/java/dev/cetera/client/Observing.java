@@ -2,9 +2,10 @@ package dev.cetera.client;
 
 import java.util.concurrent.CompletableFuture;
 
-/// An election that is being observed through the members' service.
+/// A handle to an election that is observed through the server-side Election service.
 public interface Observing extends AutoCloseable {
-    /// Done with the reason if it ends by itself: refused, or the client was closed.
+    /// Returns a future that completes with the cause if the observation terminates on its own: a member rejected it,
+    /// or the client was closed.
     CompletableFuture<EtcdException> ended();
 
     @Override

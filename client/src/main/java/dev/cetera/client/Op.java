@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// One operation on keys, as a value: for [KV#commit], for branches of a [Txn], or for [KV#run].
+/// A key-value operation as a value, for use with [KV#commit], in a branch of a [Txn], or with [KV#run].
 public sealed interface Op permits Op.Get, Op.Put, Op.Delete, Txn {
     static Get get(String key) {
         return get(KeyRange.of(key), GetOption.DEFAULTS);
@@ -46,12 +46,12 @@ public sealed interface Op permits Op.Get, Op.Put, Op.Delete, Txn {
         return new Delete(keys, option);
     }
 
-    /// Reads keys.
+    /// Reads a key or a range.
     record Get(KeyRange keys, GetOption option) implements Op {}
 
     /// Writes one key.
     record Put(Key key, Value value, PutOption option) implements Op {}
 
-    /// Removes keys.
+    /// Deletes a key or a range.
     record Delete(KeyRange keys, DeleteOption option) implements Op {}
 }

@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// The answer to one [Op]. Those inside a transaction's answer have a header with nothing but the revision.
+/// The response to an [Op]. Inside a transaction's response, the header contains only the revision.
 public sealed interface OpResponse permits GetResponse, PutResponse, DeleteResponse, TxnResponse {
     Header header();
 }

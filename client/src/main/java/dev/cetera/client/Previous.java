@@ -1,6 +1,6 @@
 package dev.cetera.client;
 
-/// Whether an answer or event brings what was there before the change.
+/// Whether a response or event includes the key-value pair from before the change (etcd's `prev_kv`).
 public enum Previous {
     LEFT_OUT,
     RETURNED

@@ -1,14 +1,14 @@
 package dev.cetera.client;
 
-/// How to put.
+/// Options for a put.
 ///
-/// @param lease the key goes when this lease does; 0 for none
-/// @param keeps what of the key's present state stays
-/// @param previous whether the answer has what was there before
+/// @param lease the ID of the lease whose end deletes the key; 0 for none
+/// @param keeps which part of the key's current state is preserved
+/// @param previous whether the response includes the previous key-value pair
 public record PutOption(long lease, Keeps keeps, Previous previous) {
     public static final PutOption DEFAULTS = new PutOption(0, Keeps.NOTHING, Previous.LEFT_OUT);
 
-    /// What a put leaves as it is; the key must exist, unless that is nothing.
+    /// What a put leaves unchanged. Except with `NOTHING`, the key must exist.
     public enum Keeps {
         NOTHING,
         VALUE,
@@ -23,12 +23,12 @@ public record PutOption(long lease, Keeps keeps, Previous previous) {
         return new PutOption(lease, keeps, Previous.RETURNED);
     }
 
-    /// Only the lease changes; the value given must be empty.
+    /// Returns a copy that changes only the lease (etcd's `ignore_value`). The value of the put must be empty.
     public PutOption keepingValue() {
         return new PutOption(lease, Keeps.VALUE, previous);
     }
 
-    /// Only the value changes; no lease may be given.
+    /// Returns a copy that changes only the value (etcd's `ignore_lease`). No lease may be set.
     public PutOption keepingLease() {
         return new PutOption(lease, Keeps.LEASE, previous);
     }

@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import java.util.Optional;
 
-/// The header's revision is that of the put.
+/// The response to an [Op.Put]. The header's revision is the revision of the put.
 ///
-/// @param previous what was there before, if that was asked for and there was something
+/// @param previous the previous key-value pair, if it was requested and the key existed
 public record PutResponse(Header header, Optional<KeyValue> previous) implements OpResponse {}

@@ -15,9 +15,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/// A database on its way here. Reads throw [CanceledException] after [#close] by another thread or an
-/// interrupt, [DeadlineException] when the time is over, and other [EtcdException]s for what else may happen;
-/// never a bare gRPC status. It is asked for again only as long as nothing has come. For one thread.
+/// A snapshot of a member's backend, as a stream. Not thread-safe: read it from one thread.
+///
+/// Reads throw [CanceledException] after an interrupt or a [#close] from another thread, [DeadlineException] when the
+/// deadline expires, and another [EtcdException] for any other failure; never a raw gRPC status. The request is retried
+/// only until the first data arrives.
 public final class Snapshot extends InputStream {
     private static final int MAX_ATTEMPTS = 100;
 
@@ -52,13 +54,14 @@ public final class Snapshot extends InputStream {
         stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failed, new ResponseListener());
     }
 
-    /// Bytes that will still come, as of what has been read; -1 before anything has come. The member doesn't
-    /// count the checksum.
+    /// Returns the number of bytes still to come, as of the data read so far, or -1 before any data has arrived. The
+    /// member does not count the checksum.
     public long remaining() {
         return remaining;
     }
 
-    /// Writes all of it to a file, which must not exist, and closes. What is left by a failure is removed.
+    /// Writes the whole snapshot to `file`, which must not exist, and closes this stream. On failure, the partial file
+    /// is deleted.
     public void saveTo(Path file) throws IOException {
         try (this) {
             // Outside of what removes the file: one that was there before is not ours.

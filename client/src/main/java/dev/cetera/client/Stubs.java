@@ -7,13 +7,12 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import io.grpc.stub.AbstractStub;
 
-/// For who brings a generated stub of gRPC, with a channel of his own behind it: the parts of a client over
-/// that channel, with the limits, metadata, login and rules for repeating of `client`. The stub's own call
-/// options hold too. The channel stays its owner's; closing the client ends what goes on over it. Each is to
-/// be made once and kept.
+/// Creates services over the caller's own generated gRPC stub and its channel. They use the size limits, metadata,
+/// credentials and retry rules of `client`, as well as the stub's call options. The caller keeps ownership of the
+/// channel; closing the client ends the calls that it made over it. Create each service once and reuse it.
 ///
-/// This and [dev.cetera.client.naming.NamedServices] are the client's doors to gRPC: no other signature names
-/// types of a library.
+/// This class and [dev.cetera.client.naming.NamedServices] are the client's gRPC integration points: no other public
+/// signature uses a library type.
 public final class Stubs {
     private Stubs() {}
 

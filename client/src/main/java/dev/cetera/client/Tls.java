@@ -4,15 +4,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
-/// TLS to the members. Files are PEM; keys may be PKCS#8, PKCS#1 or SEC1, without a password. Files are read
-/// again for new connections when they have changed.
+/// TLS settings for connections to members. Files are PEM; a private key may be PKCS#8, PKCS#1 or SEC1, and must not be
+/// encrypted. Changed files are reloaded for new connections.
 ///
-/// @param context goes before all files
-/// @param authorities who must have signed the members' certificates; empty for those that Java trusts
-/// @param certificate this side's, with those between it and its authority
-/// @param key of the certificate
-/// @param serverName what the members' certificates must be good for; empty for each endpoint's own host
-/// @param scope which endpoints it is for
+/// @param context if present, takes precedence over all files
+/// @param authorities the CAs that must have signed the members' certificates; empty for the JVM's trusted CAs
+/// @param certificate the client certificate, with its intermediate certificates
+/// @param key the private key of the client certificate
+/// @param serverName the name that the members' certificates must match; empty for each endpoint's own host
+/// @param verification whether the members' certificates are verified
+/// @param scope the endpoints that these settings apply to
 public record Tls(
         Optional<SSLContext> context,
         Optional<Path> authorities,
@@ -21,22 +22,22 @@ public record Tls(
         Optional<String> serverName,
         Verification verification,
         Scope scope) {
-    /// What is asked of members' certificates.
+    /// How the members' certificates are verified.
     public enum Verification {
         FULL,
-        /// Nothing: whoever is in between can read and change everything.
+        /// No verification: a man in the middle can read and modify all traffic.
         NONE
     }
 
-    /// Which endpoints have TLS.
+    /// Which endpoints use TLS.
     public enum Scope {
-        /// Whatever their scheme is.
+        /// All endpoints, regardless of their scheme.
         ALL,
-        /// Those that begin with `http://` have cleartext.
+        /// All endpoints except those that start with `http://`, which use plaintext.
         ALL_BUT_HTTP
     }
 
-    /// With the authorities that Java trusts.
+    /// Returns settings that trust the JVM's default CAs.
     public static Tls system() {
         return new Tls(
                 Optional.empty(),
@@ -82,13 +83,13 @@ public record Tls(
         return new Tls(context, authorities, certificate, key, Optional.of(name), verification, scope);
     }
 
-    /// For trials only.
+    /// Returns a copy that does not verify the members' certificates. For testing only.
     public Tls withoutVerification() {
         return new Tls(context, authorities, certificate, key, serverName, Verification.NONE, scope);
     }
 
-    /// Leaves endpoints that begin with `http://` in cleartext, as etcd's own client does. Without this, to ask for
-    /// TLS is to have it everywhere, also at addresses that members give of themselves.
+    /// Returns a copy that leaves `http://` endpoints in plaintext, as etcd's Go client does. Otherwise TLS applies to
+    /// every endpoint, including the URLs that members advertise.
     public Tls exceptForHttp() {
         return new Tls(context, authorities, certificate, key, serverName, verification, Scope.ALL_BUT_HTTP);
     }

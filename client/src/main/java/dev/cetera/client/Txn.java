@@ -3,8 +3,8 @@ package dev.cetera.client;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A transaction: if all comparisons hold one list of operations is done, otherwise the other, all at one
-/// revision. Transactions nest: one may be an operation of another.
+/// A transaction. If all comparisons hold, the `success` operations run; otherwise the `failure` operations do, all at
+/// one revision. Transactions nest: one can be an operation of another.
 ///
 /// ```java
 /// var made = kv.commit(Txn.when(Compare.missing(key))
@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 ///         .otherwise(Op.get(key)));
 /// ```
 ///
-/// @param compares all of which must hold for `success`; with none it is always taken
+/// @param compares the conditions that must all hold for `success`; if empty, `success` always runs
 public record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Op {
     public Txn {
         compares = List.copyOf(compares);
@@ -20,27 +20,27 @@ public record Txn(List<Compare> compares, List<Op> success, List<Op> failure) im
         failure = List.copyOf(failure);
     }
 
-    /// Begins with conditions; without any, what follows in [#then] is always done.
+    /// Starts a transaction with the given conditions. With none, the operations of [#then] always run.
     public static Txn when(Compare... compares) {
         return new Txn(List.of(compares), List.of(), List.of());
     }
 
-    /// Operations without a condition.
+    /// Returns an unconditional transaction of the given operations.
     public static Txn of(Op... ops) {
         return new Txn(List.of(), List.of(ops), List.of());
     }
 
-    /// One more condition.
+    /// Returns a copy with additional conditions.
     public Txn and(Compare... more) {
         return new Txn(joined(compares, more), success, failure);
     }
 
-    /// Operations for when all conditions hold, behind those that are there.
+    /// Returns a copy with `ops` appended to the branch that runs if all conditions hold.
     public Txn then(Op... ops) {
         return new Txn(compares, joined(success, ops), failure);
     }
 
-    /// Operations for when some condition does not hold, behind those that are there.
+    /// Returns a copy with `ops` appended to the branch that runs if any condition fails.
     public Txn otherwise(Op... ops) {
         return new Txn(compares, success, joined(failure, ops));
     }

@@ -2,16 +2,16 @@ package dev.cetera.client;
 
 import java.util.List;
 
-/// What a [Txn] did.
+/// The response to a [Txn].
 ///
 /// @param succeeded whether all comparisons held
-/// @param responses one for each operation of the branch that was taken, in its order
+/// @param responses one response per operation of the executed branch, in order
 public record TxnResponse(Header header, boolean succeeded, List<OpResponse> responses) implements OpResponse {
     public TxnResponse {
         responses = List.copyOf(responses);
     }
 
-    /// The answer to the operation at `index`, which was a get.
+    /// Returns the response to the operation at `index`, which must be a get.
     public GetResponse get(int index) {
         return (GetResponse) responses.get(index);
     }

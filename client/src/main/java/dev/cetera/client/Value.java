@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// A value: a string of bytes, up to the server's limit of 1.5 MiB. Immutable; what it is made from is copied.
+/// A value: a byte string, up to the server's limit of 1.5 MiB. Immutable; factory methods copy their input.
 public final class Value {
     public static final Value EMPTY = new Value(ByteString.EMPTY);
 
@@ -14,7 +14,7 @@ public final class Value {
         this.content = content;
     }
 
-    /// The bytes of `text` in UTF-8.
+    /// Returns the UTF-8 encoding of `text` as a value.
     public static Value of(String text) {
         return new Value(ByteString.copyFromUtf8(text));
     }
@@ -23,7 +23,7 @@ public final class Value {
         return new Value(ByteString.copyFrom(bytes));
     }
 
-    /// The bytes that remain in `buffer`, whose position stays.
+    /// Copies the remaining bytes of `buffer` without changing its position.
     public static Value of(ByteBuffer buffer) {
         return new Value(ByteString.copyFrom(buffer.duplicate()));
     }
@@ -40,12 +40,12 @@ public final class Value {
         return content.toByteArray();
     }
 
-    /// Read-only.
+    /// Returns the bytes as a read-only buffer.
     public ByteBuffer buffer() {
         return content.asReadOnlyByteBuffer();
     }
 
-    /// The bytes as UTF-8; what is not UTF-8 becomes U+FFFD.
+    /// Decodes the bytes as UTF-8, replacing malformed input with U+FFFD.
     public String string() {
         return content.toString(StandardCharsets.UTF_8);
     }

@@ -5,9 +5,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 
-/// Watches: by callback, as a publisher, to be read from, or as a view that is kept up to date. A watch goes
-/// on whatever becomes of members and connections, missing nothing and telling nothing twice, until it is
-/// closed, the history that it needs is compacted, or it is refused. All of one client share a stream.
+/// The Watch service. Events are consumed through a callback, a publisher, an iterator or a [KeyView].
+///
+/// A watch resumes after member and connection failures, without missing or duplicating events. It ends when it is
+/// closed, when the history that it needs is compacted, or when a member rejects it. The watches of one client share a
+/// stream.
 public final class Watch {
     private final CallInvoker calls;
     private final Executor listeners;
@@ -20,13 +22,14 @@ public final class Watch {
         this.listeners = listeners;
     }
 
-    /// Watches by callback. Returns at once; see [Watching#created].
+    /// Starts a watch that delivers to `listener`. Returns immediately; see [Watching#created].
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener) {
         return listen(keys, option, listener, listeners);
     }
 
-    /// The same on another executor than the client was given. `Runnable::run` stands for threads of the client's
-    /// own: for a listener that others wait for, however busy the application is.
+    /// Starts a watch that calls `listener` on `executor` instead of the client's configured executor. `Runnable::run`
+    /// selects the client's own threads: use it for a listener that other work waits for, and that must run however
+    /// busy the application is.
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
         var delivery = new WatchListenerDispatcher(serial(executor), listener);
         var watcher = new Watcher(hub(option), keys, option, delivery);
@@ -34,10 +37,10 @@ public final class Watch {
         return watcher;
     }
 
-    /// Watches by reading. Waits until a member has taken the watch, so that what is written after this will
-    /// be seen.
+    /// Starts a watch and returns an iterator over its batches. Blocks until a member has created the watch, so that
+    /// every later write is seen.
     ///
-    /// @throws EtcdException if the watch is refused
+    /// @throws EtcdException if the watch is rejected
     public WatchIterator open(KeyRange keys, WatchOption option) {
         var iterator = begin(keys, option);
         try {
@@ -51,8 +54,8 @@ public final class Watch {
         return iterator;
     }
 
-    /// As [#open], but doesn't wait: for who says where to start, or who mustn't be held up by members that
-    /// don't answer.
+    /// Starts a watch like [#open], but does not block. Use it with an explicit start revision, or when unresponsive
+    /// members must not delay the caller.
     public WatchIterator begin(KeyRange keys, WatchOption option) {
         return new WatchIterator(signal -> started(new Watcher(hub(option), keys, option, signal)));
     }
@@ -61,8 +64,8 @@ public final class Watch {
         return open(KeyRange.of(key), WatchOption.DEFAULTS);
     }
 
-    /// Watches as a publisher: each subscriber gets a watch of its own, which begins when it subscribes, and
-    /// no more than it requests.
+    /// Returns a publisher of batches. Each subscriber gets its own watch, which starts on subscription, and receives
+    /// no more batches than it requests (backpressure).
     public Flow.Publisher<WatchBatch> publisher(KeyRange keys, WatchOption option) {
         return subscriber -> new WatchSubscription(subscriber, serial(listeners))
                 .begin(signal -> started(new Watcher(hub(option), keys, option, signal)));

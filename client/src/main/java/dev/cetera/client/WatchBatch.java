@@ -2,8 +2,8 @@ package dev.cetera.client;
 
 import java.util.List;
 
-/// Events in the order of their revisions. All events of one revision are in one batch. Without events it
-/// tells of progress: there are none up to the header's revision that have not come.
+/// Watch events in revision order. The events of one revision are never split across batches. A batch without events is
+/// a progress notification: all events up to the header's revision have been delivered.
 public record WatchBatch(Header header, List<WatchEvent> events) {
     public WatchBatch {
         events = List.copyOf(events);

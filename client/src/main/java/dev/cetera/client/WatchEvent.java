@@ -2,12 +2,12 @@ package dev.cetera.client;
 
 import java.util.Optional;
 
-/// One change of one key.
+/// A change to one key.
 ///
-/// @param kv after the change; of a deletion only the key and the revision
-/// @param previous what was there before, if that was asked for, there was something, and history still has it
+/// @param kv the state after the change; for a delete, only the key and the revision
+/// @param previous the state before the change, if it was requested, the key existed, and it has not been compacted
 public record WatchEvent(Kind kind, KeyValue kv, Optional<KeyValue> previous) {
-    /// What was done.
+    /// The type of change.
     public enum Kind {
         PUT,
         DELETE
@@ -17,7 +17,7 @@ public record WatchEvent(Kind kind, KeyValue kv, Optional<KeyValue> previous) {
         return kind == Kind.PUT;
     }
 
-    /// Whether it made the key, rather than changed it.
+    /// Returns whether this event created the key rather than updated it.
     public boolean isCreate() {
         return kind == Kind.PUT && kv.createRevision() == kv.modRevision();
     }
@@ -26,7 +26,7 @@ public record WatchEvent(Kind kind, KeyValue kv, Optional<KeyValue> previous) {
         return kv.key();
     }
 
-    /// The revision of the change.
+    /// Returns the revision of the change.
     public long revision() {
         return kv.modRevision();
     }

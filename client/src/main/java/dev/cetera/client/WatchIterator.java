@@ -9,8 +9,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A watch to be read from, batch by batch. [#next] waits; an interrupt ends the waiting, not the watch.
-/// Whoever closes it, from any thread, ends the iteration.
+/// A blocking iterator over the batches of a watch. [#next] blocks; an interrupt ends the wait but not the watch. Any
+/// thread may close the iterator, which ends the iteration.
 ///
 /// ```java
 /// try (var batches = client.watch().open(KeyRange.prefix("jobs/"), WatchOption.DEFAULTS)) {
@@ -42,9 +42,9 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         }
     }
 
-    /// Waits for the next batch; false if the iterator was closed.
+    /// Blocks until the next batch arrives. Returns false if the iterator was closed.
     ///
-    /// @throws EtcdException if the watch has ended by itself, or the thread was interrupted
+    /// @throws EtcdException if the watch terminated on its own or the thread was interrupted
     @Override
     public boolean hasNext() {
         lock.lock();
@@ -83,7 +83,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         }
     }
 
-    /// Waits so long at most; empty if nothing came, or the iterator was closed.
+    /// Waits up to `limit` for the next batch. Returns empty on timeout or if the iterator was closed.
     public Optional<WatchBatch> poll(Duration limit) {
         long left = limit.toNanos();
         lock.lock();

@@ -1,12 +1,11 @@
 package dev.cetera.client;
 
-/// Hears what a watch sees; by one thread at a time, in order. A listener that takes long keeps only its own
-/// watch waiting.
+/// Callbacks for a watch, invoked in order and on one thread at a time. A slow listener delays only its own watch.
 @FunctionalInterface
 public interface WatchListener {
     void onBatch(WatchBatch batch);
 
-    /// The watch has ended by itself: compacted, refused, or the client was closed. Nothing comes after it.
-    /// Losing members does not end a watch.
+    /// Called when the watch terminates on its own: it was compacted or rejected, or the client was closed. This is the
+    /// last callback. Member failures do not terminate a watch.
     default void onEnd(EtcdException why) {}
 }

@@ -1,39 +1,38 @@
 package dev.cetera.client;
 
-/// How to watch.
+/// Options for a watch.
 ///
-/// @param startRevision the first revision of which events come; 0 for those that come after the watch was
-///     made
-/// @param events which kinds of events come
-/// @param previous whether events bring what was there before
-/// @param progress whether batches without events tell, now and then, how far a quiet watch has come
-/// @param fragments whether the member may send a large batch in pieces, which are put together here
-/// @param leader whether a member that has lost its leader is left for another
+/// @param startRevision the first revision to deliver events for; 0 for events after the watch is created
+/// @param events the event types to deliver
+/// @param previous whether events include the previous key-value pair
+/// @param progress whether an idle watch receives periodic progress notifications, as batches without events
+/// @param fragments whether the member may split a large batch into fragments, which the client reassembles
+/// @param leader whether the watch fails over to another member when its member loses the leader
 public record WatchOption(
         long startRevision, Events events, Previous previous, Progress progress, Fragments fragments, Leader leader) {
     public static final WatchOption DEFAULTS =
             new WatchOption(0, Events.ALL, Previous.LEFT_OUT, Progress.SILENT, Fragments.ALLOWED, Leader.NOT_REQUIRED);
 
-    /// Kinds of events.
+    /// The event types to deliver.
     public enum Events {
         ALL,
         PUTS,
         DELETES
     }
 
-    /// Whether progress is told.
+    /// Whether progress notifications are delivered.
     public enum Progress {
         SILENT,
         TOLD
     }
 
-    /// Whether batches may travel in pieces.
+    /// Whether the member may fragment large batches.
     public enum Fragments {
         FORBIDDEN,
         ALLOWED
     }
 
-    /// Whether the member must have a leader.
+    /// Whether the member that serves the watch must have a leader.
     public enum Leader {
         NOT_REQUIRED,
         REQUIRED

@@ -2,13 +2,13 @@ package dev.cetera.client;
 
 import java.util.concurrent.CompletableFuture;
 
-/// A watch that is going on.
+/// A handle to a running watch.
 public interface Watching extends AutoCloseable {
-    /// Done when a member has first taken the watch: what is written from then on will be seen. Fails if the
-    /// watch ends before.
+    /// Returns a future that completes when a member first creates the watch; every later write is seen. It fails if
+    /// the watch ends before that.
     CompletableFuture<Header> created();
 
-    /// Ends it; no more is heard of it. The listener is not told.
+    /// Cancels the watch. The listener receives no further callbacks, not even [WatchListener#onEnd].
     @Override
     void close();
 }

@@ -1,12 +1,16 @@
-/// The client. Begin at [Client]: it has one part for each service, [KV], [Watch], [Lease], [Cluster],
-/// [Maintenance], [Auth], [LockService] and [ElectionService]. Each is immutable and waits for its answers;
-/// its `async()` has the same with futures, its `within(Duration)` the same with a time limit. An interrupt gives
-/// up a call, and so does whoever ends its future, by `cancel` or `orTimeout`; to end what `thenApply` and the like
-/// make of that future does not. [Key] and [Value] are bytes, [KeyRange] says which keys, options are small records
-/// with `with…`, [Op] and [Txn] are operations as values. What is not done is an [EtcdException].
+/// The etcd client. Start at [Client], which has one accessor per service: [KV], [Watch], [Lease], [Cluster],
+/// [Maintenance], [Auth], [LockService] and [ElectionService].
 ///
-/// Requests are sent again only where doing them twice is as good as once, or where they surely never left. A
-/// write whose answer was lost fails, and its [EtcdException#fate] says that nobody knows.
+/// Services are immutable, and their methods block until the response arrives. `async()` returns the same operations
+/// with futures, and `within(Duration)` returns a view with a timeout. An interrupt cancels a call. So does completing
+/// its future with `cancel` or `orTimeout`; completing a future derived from it, with `thenApply` or a similar method,
+/// does not.
+///
+/// [Key] and [Value] are byte strings, and [KeyRange] selects keys. Options are small records with `with…` methods.
+/// [Op] and [Txn] represent operations as values. Failures are reported as an [EtcdException].
+///
+/// A request is retried only if it is idempotent or was definitely not sent. A write whose response was lost fails, and
+/// [EtcdException#fate] reports its outcome as unknown.
 @NullMarked
 package dev.cetera.client;
 
