@@ -8,8 +8,8 @@ import dev.cetera.client.Op;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 
-/// Holds up all who wait until somebody lets them go. It is a key without a lease: it stays, whatever becomes
-/// of who made it.
+/// A distributed barrier that blocks all waiters until a client releases it. It is a key without a lease, so it
+/// outlives the client that created it.
 public final class Barrier {
     private final Client client;
     private final Key key;
@@ -19,19 +19,19 @@ public final class Barrier {
         this.key = Key.of(name);
     }
 
-    /// Closes it; false if it was closed already.
+    /// Closes the barrier. Returns false if it was already closed.
     public boolean hold() {
         return client.kv()
                 .commit(Txn.when(Compare.missing(key)).then(Op.put(key, Value.EMPTY)))
                 .succeeded();
     }
 
-    /// Opens it.
+    /// Opens the barrier, which releases all waiters.
     public void release() {
         client.kv().delete(key);
     }
 
-    /// Returns when it is open.
+    /// Blocks until the barrier is open.
     public void await() {
         KeyWaits.awaitNone(client, KeyRange.of(key));
     }

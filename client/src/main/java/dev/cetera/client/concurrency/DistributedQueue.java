@@ -13,8 +13,8 @@ import dev.cetera.client.WatchOption;
 import java.util.Optional;
 import java.util.UUID;
 
-/// A queue of values: first in, first out, each to one taker. A taker whose answer is lost
-/// ([dev.cetera.client.EtcdException.Fate#UNKNOWN]) may have taken what nobody gets any more.
+/// A distributed FIFO queue that delivers each value to one consumer. If the response to a dequeue is lost
+/// ([dev.cetera.client.EtcdException.Fate#UNKNOWN]), the value may have been removed without reaching any consumer.
 public final class DistributedQueue {
     private final Client client;
     private final Key prefix;
@@ -29,12 +29,12 @@ public final class DistributedQueue {
         client.kv().commit(Txn.when(Compare.missing(key)).then(Op.put(key, value)));
     }
 
-    /// Waits for a value.
+    /// Removes and returns the oldest value, blocking until there is one.
     public Value dequeue() {
         return take(client, KeyRange.prefix(prefix), GetOption.firstBy(SortTarget.CREATE_REVISION));
     }
 
-    /// Takes a value if there is one.
+    /// Removes and returns the oldest value, or returns empty if the queue is empty.
     public Optional<Value> poll() {
         return poll(client, KeyRange.prefix(prefix), GetOption.firstBy(SortTarget.CREATE_REVISION))
                 .value();

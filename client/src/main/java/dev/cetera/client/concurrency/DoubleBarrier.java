@@ -11,7 +11,8 @@ import dev.cetera.client.Value;
 import dev.cetera.client.WatchOption;
 import org.jspecify.annotations.Nullable;
 
-/// Some number of processes begin something together, and leave it together. Used once. For one thread.
+/// A barrier that a fixed number of processes enter together and leave together. Single-use. Not thread-safe: use it
+/// from one thread.
 public final class DoubleBarrier {
     private final Session session;
     private final Key name;
@@ -20,7 +21,9 @@ public final class DoubleBarrier {
     private final int count;
     private @Nullable WaiterKey waiter;
 
-    /// @param count how many there must be
+    /// Creates one participant's handle to the barrier.
+    ///
+    /// @param count the number of participants required
     public DoubleBarrier(Session session, String name, int count) {
         this.session = session;
         this.name = Key.of(name);
@@ -29,8 +32,8 @@ public final class DoubleBarrier {
         this.count = count;
     }
 
-    /// Returns when all have come. Whoever it fails for, as when he is interrupted or his session is lost, has not
-    /// come and may try again.
+    /// Blocks until all participants have entered. If the call fails, for example on an interrupt or the loss of the
+    /// session, the caller has not entered and may retry.
     public void enter() {
         WaiterKey.await(session.waiterLeases().ended()); // or a place that was given up just now would count
         var deadline = SessionDeadline.of(session);
@@ -58,7 +61,7 @@ public final class DoubleBarrier {
         }
     }
 
-    /// Returns when all have left; at once for whoever has not come.
+    /// Blocks until all participants have left. Returns immediately if the caller has not entered.
     public void leave() {
         var mine = waiter;
         if (mine == null) {

@@ -20,7 +20,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Candidates, of whom one at a time is the leader: the one that has been there longest.
+/// A leader election. One candidate leads at a time: the one that has campaigned the longest.
 public final class Election {
     private final Key queue;
 
@@ -28,9 +28,9 @@ public final class Election {
         this.queue = Key.of(name).plus("/");
     }
 
-    /// Waits until elected. The office lasts as long as the session.
+    /// Blocks until the caller is elected. Leadership lasts as long as the session.
     ///
-    /// @param proclamation what others read of the leader
+    /// @param proclamation the leader's value, which other clients can read
     public Leadership campaign(Session session, Value proclamation) {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.take(deadline, queue, proclamation);
@@ -38,15 +38,15 @@ public final class Election {
         return new Leadership(waiter);
     }
 
-    /// The leader's key and proclamation, now.
+    /// Returns the current leader's key and proclaimed value, if there is a leader.
     public Optional<KeyValue> leader(Client client) {
         return client.kv()
                 .get(KeyRange.prefix(queue), GetOption.firstBy(SortTarget.CREATE_REVISION))
                 .first();
     }
 
-    /// Tells of the leader there is, and then of each new leader and proclamation. Of those that follow one
-    /// another quickly some may be left out, never the last. Goes on until the result is closed.
+    /// Notifies `listener` of the current leader, and then of each new leader and proclamation, until the returned view
+    /// is closed. Updates in quick succession may be skipped, but the latest is always delivered.
     public KeyView observe(Client client, Consumer<KeyValue> listener) {
         var view = client.view(KeyRange.prefix(queue));
         var observer = new Observer(view, listener);
@@ -91,7 +91,7 @@ public final class Election {
         }
     }
 
-    /// An office that is held, or was.
+    /// A handle to leadership that was won, and may since have ended.
     public static final class Leadership implements AutoCloseable {
         private final WaiterKey waiter;
         /// The revision at which the key was last written, as far as is known here.
@@ -106,24 +106,24 @@ public final class Election {
             return waiter.key();
         }
 
-        /// Higher than that of all leaders before.
+        /// Returns a fencing token that is higher than that of every earlier leader.
         public long fencingToken() {
             return waiter.number();
         }
 
-        /// A condition for transactions that only the leader may do.
+        /// Returns a transaction condition that holds only while this candidate is the leader.
         public Compare isLeader() {
             return waiter.isKept();
         }
 
-        /// Whether the session still stands, and the office with it, by this side's clock.
+        /// Returns whether the session, and with it the leadership, is still valid according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
         }
 
-        /// Changes what others read.
+        /// Updates the leader's value that other clients read.
         ///
-        /// @throws ClientException if this is not the leader any more
+        /// @throws ClientException if this candidate is no longer the leader
         public void proclaim(Value proclamation) {
             var session = waiter.session();
             var key = waiter.key();
@@ -150,7 +150,7 @@ public final class Election {
             }
         }
 
-        /// Makes room for the next.
+        /// Gives up leadership, so that the next candidate is elected.
         public void resign() {
             waiter.leave();
         }

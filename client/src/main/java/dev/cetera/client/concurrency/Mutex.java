@@ -8,13 +8,12 @@ import dev.cetera.client.Value;
 import java.time.Duration;
 import java.util.Optional;
 
-/// A lock of the whole cluster, in the order in which it was asked for. It belongs to nobody's thread: what
-/// [#lock] returns is the lock held, and whoever has that may free it. Two that lock through the same session
-/// exclude each other too.
+/// A distributed lock that is granted in request order. It is not tied to a thread: [#lock] returns a handle, and any
+/// holder of the handle may release it. Two acquisitions through the same session also exclude each other.
 ///
-/// A process that stands still for longer than its lease lives believes for a moment that it holds what
-/// another has. Only what is locked can tell: give it the [Held#fencingToken], and let it refuse lower ones
-/// than it has seen; or write with [Held#isHeld] as a condition.
+/// A process that pauses for longer than its lease's TTL briefly believes that it holds a lock that another process has
+/// acquired. Only the protected resource can detect this. Pass it the [Held#fencingToken] and have it reject tokens
+/// lower than the highest it has seen, or make writes conditional on [Held#isHeld].
 ///
 /// ```java
 /// try (var session = Session.open(client, Duration.ofSeconds(10));
@@ -35,14 +34,14 @@ public final class Mutex {
         this.queue = name.plus("/");
     }
 
-    /// Waits until it is had. An interrupt gives up the waiting, and the place in the queue.
+    /// Blocks until the lock is acquired. An interrupt ends the wait and removes the caller from the queue.
     ///
-    /// @throws dev.cetera.client.EtcdException if the session is lost meanwhile
+    /// @throws dev.cetera.client.EtcdException if the session is lost while waiting
     public Held lock() {
         return lock(SessionDeadline.of(session));
     }
 
-    /// Waits so long at most, also for members that don't answer.
+    /// Waits up to `limit` for the lock, including time spent on unresponsive members. Returns empty on timeout.
     public Optional<Held> tryLock(Duration limit) {
         try {
             return Optional.of(lock(SessionDeadline.of(session, limit)));
@@ -51,7 +50,7 @@ public final class Mutex {
         }
     }
 
-    /// Takes it if it is free.
+    /// Acquires the lock if it is free; otherwise returns empty.
     public Optional<Held> tryLock() {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.take(deadline, queue, Value.EMPTY);
@@ -73,7 +72,7 @@ public final class Mutex {
         return new Held(waiter);
     }
 
-    /// A lock that is held, or was.
+    /// A handle to a lock that was acquired, and may since have been released or lost.
     public static final class Held implements AutoCloseable {
         private final WaiterKey waiter;
 
@@ -81,27 +80,27 @@ public final class Mutex {
             this.waiter = waiter;
         }
 
-        /// Higher than that of all who held the lock before.
+        /// Returns a fencing token that is higher than that of every earlier holder.
         public long fencingToken() {
             return waiter.number();
         }
 
-        /// Exists as long as the lock is held.
+        /// Returns the key that exists while the lock is held.
         public Key key() {
             return waiter.key();
         }
 
-        /// A condition for transactions that may only be done while the lock is held.
+        /// Returns a transaction condition that holds only while the lock is held.
         public Compare isHeld() {
             return waiter.isKept();
         }
 
-        /// Whether the session still stands, and the lock with it, by this side's clock.
+        /// Returns whether the session, and with it the lock, is still valid according to the local clock.
         public boolean isAlive() {
             return waiter.isAlive();
         }
 
-        /// Frees it; returns when the members know.
+        /// Releases the lock and blocks until the cluster has acknowledged the release.
         public void unlock() {
             waiter.leave();
         }

@@ -11,8 +11,8 @@ import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
 import java.util.Optional;
 
-/// A queue of values that come out by priority, the lowest number first; those of one priority in the order in
-/// which they went in.
+/// A distributed priority queue. The lowest priority number is dequeued first, and values of equal priority in FIFO
+/// order.
 public final class PriorityQueue {
     private static final int MAX_PRIORITY = 65535;
 
@@ -24,9 +24,9 @@ public final class PriorityQueue {
         this.prefix = Key.of(name).plus("/");
     }
 
-    /// Puts a value in.
+    /// Adds a value.
     ///
-    /// @param priority from 0, which comes first, to 65535
+    /// @param priority from 0, which is dequeued first, to 65535
     public void enqueue(Value value, int priority) {
         if (priority < 0 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException("a priority of " + priority);
@@ -46,12 +46,12 @@ public final class PriorityQueue {
         }
     }
 
-    /// Waits for a value.
+    /// Removes and returns the first value, blocking until there is one.
     public Value dequeue() {
         return DistributedQueue.take(client, KeyRange.prefix(prefix), GetOption.firstBy(SortTarget.KEY));
     }
 
-    /// Takes a value if there is one.
+    /// Removes and returns the first value, or returns empty if the queue is empty.
     public Optional<Value> poll() {
         return DistributedQueue.poll(client, KeyRange.prefix(prefix), GetOption.firstBy(SortTarget.KEY))
                 .value();

@@ -4,8 +4,8 @@ import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.Value;
 
-/// A lock that any number may hold to read, or one to write, in the order in which they asked: readers who
-/// come after a waiting writer wait for it.
+/// A distributed lock that any number of readers, or one writer, can hold. It is granted in request order: a reader
+/// that arrives after a waiting writer waits for that writer.
 public final class ReadWriteMutex {
     private final Session session;
     private final Key queue;
@@ -15,7 +15,7 @@ public final class ReadWriteMutex {
         this.queue = Key.of(name).plus("/");
     }
 
-    /// Waits until no writer is before it.
+    /// Acquires the read lock, blocking until no writer is ahead in the queue.
     public Mutex.Held readLock() {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.take(deadline, queue.plus("read/"), Value.EMPTY);
@@ -23,7 +23,7 @@ public final class ReadWriteMutex {
         return new Mutex.Held(waiter);
     }
 
-    /// Waits until nobody is before it.
+    /// Acquires the write lock, blocking until no reader or writer is ahead in the queue.
     public Mutex.Held writeLock() {
         var deadline = SessionDeadline.of(session);
         var waiter = WaiterKey.take(deadline, queue.plus("write/"), Value.EMPTY);

@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A lease that is kept alive as long as this process runs. What is attached to it goes when the session is
-/// closed, or when the process dies or loses the cluster for longer than the lease's time.
+/// A lease that is kept alive while this process runs. Attached keys are deleted when the session is closed, or when
+/// the process dies or loses contact with the cluster for longer than the TTL.
 ///
-/// Locks and elections have leases of their own beside it, as many as are had at the same time, which share
-/// the session's time and fate: one that is lost is the session's loss.
+/// Locks and elections use additional leases, one for each concurrent acquisition. These share the session's TTL and
+/// lifetime: losing any of them loses the session.
 public final class Session implements AutoCloseable {
     public static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
 
@@ -40,16 +40,16 @@ public final class Session implements AutoCloseable {
 
     /// Grants a lease and keeps it alive.
     ///
-    /// @param ttl how long others wait after this process has died; [#DEFAULT_TTL] if it is zero or less, as with
-    ///     etcd's own client
+    /// @param ttl how long other clients wait after this process dies; [#DEFAULT_TTL] if zero or negative, as in etcd's
+    ///     Go client
     public static Session open(Client client, Duration ttl) {
         var lasting = orDefault(ttl);
         return new Session(client, lasting, client.lease().hold(lasting, why -> {}));
     }
 
-    /// On a lease that is there.
+    /// Opens a session on an existing lease.
     ///
-    /// @param ttl that of the leases of locks and elections; [#DEFAULT_TTL] if it is zero or less
+    /// @param ttl the TTL of the leases for locks and elections; [#DEFAULT_TTL] if zero or negative
     public static Session on(Client client, long leaseId, Duration ttl) {
         return new Session(client, orDefault(ttl), client.lease().keepAlive(leaseId, why -> {}));
     }
@@ -66,8 +66,8 @@ public final class Session implements AutoCloseable {
         return lease.leaseId();
     }
 
-    /// Whether it may be relied upon, by this side's clock: false before the members give anything of it to
-    /// others.
+    /// Returns whether the session can be relied on, according to the local clock. It becomes false before the cluster
+    /// gives anything that the session holds to another client.
     public boolean isAlive() {
         return stands() && waiterLeases.areAlive();
     }
@@ -78,7 +78,8 @@ public final class Session implements AutoCloseable {
         return !lost.isDone() && lease.isAlive();
     }
 
-    /// Done with the reason when the session is lost; that is before anybody else can have what it held.
+    /// Returns a future that completes with the cause when the session is lost, before another client can acquire what
+    /// it held.
     public CompletableFuture<EtcdException> lost() {
         return lost;
     }
@@ -93,13 +94,13 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /// No more renewals, but what is attached stays until the leases' time is over.
+    /// Stops renewing the leases without revoking them. Attached keys remain until the leases expire.
     public void orphan() {
         lease.close();
         waiterLeases.release();
     }
 
-    /// Ends the session, and with it all that is attached. What is left of one that was lost ends in the
+    /// Ends the session and deletes all attached keys. If the session was already lost, the cleanup runs in the
     /// background.
     @Override
     public void close() {

@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A transaction as code: it reads and writes keys, what it writes is held back, and all is committed together
-/// if what it read still stands. If not, the code runs again, so it must do nothing but read and write here.
+/// Software transactional memory. A function reads and writes keys; the writes are buffered and committed atomically if
+/// the reads are still valid. On a conflict the function runs again, so it must have no effects other than its reads
+/// and writes through this object.
 ///
 /// ```java
 /// Stm.run(client, Stm.Isolation.SERIALIZABLE_SNAPSHOT, stm -> {
@@ -30,7 +31,7 @@ import java.util.function.Consumer;
 /// });
 /// ```
 ///
-/// For the thread that runs the code.
+/// Confined to the thread that runs the function.
 public final class Stm {
     private final Client client;
     private final Isolation isolation;
@@ -41,15 +42,15 @@ public final class Stm {
     /// the store's present revision, whatever they are about.
     private long firstRevision;
 
-    /// What must not have changed until the commit.
+    /// The isolation level: what must remain unchanged until the commit.
     public enum Isolation {
-        /// What was read, and what is written, since the first read; all reads see one moment.
+        /// Keys that were read or are written must be unchanged since the first read. All reads see one revision.
         SERIALIZABLE_SNAPSHOT,
-        /// What was read; all reads see one moment.
+        /// Keys that were read must be unchanged. All reads see one revision.
         SERIALIZABLE,
-        /// What was read; a key that is read twice stays the same.
+        /// Keys that were read must be unchanged. Reading a key again returns the same value.
         REPEATABLE_READS,
-        /// Nothing.
+        /// The commit checks for no conflicts.
         READ_COMMITTED
     }
 
@@ -63,9 +64,10 @@ public final class Stm {
                 .orElse(Long.MAX_VALUE - 1);
     }
 
-    /// Runs `code` until its transaction is committed.
+    /// Runs `code` repeatedly until its transaction commits.
     ///
-    /// @throws dev.cetera.client.EtcdException if a request fails; one of fate unknown may have been committed
+    /// @throws dev.cetera.client.EtcdException if a request fails; if its fate is unknown, the transaction may have
+    ///     committed
     public static TxnResponse run(Client client, Isolation isolation, Consumer<Stm> code) {
         Map<Key, GetResponse> ahead = Map.of();
         while (true) {
@@ -79,7 +81,7 @@ public final class Stm {
         }
     }
 
-    /// The value, or an empty text if there is no such key.
+    /// Returns the value of `key`, or an empty string if the key does not exist.
     public String get(String key) {
         return read(Key.of(key)).map(Value::string).orElse("");
     }
@@ -89,7 +91,7 @@ public final class Stm {
         return written != null ? written : keyValue(key).map(KeyValue::value);
     }
 
-    /// When the key was last changed, as this transaction sees it; 0 if there is no such key.
+    /// Returns the mod revision of `key` as this transaction sees it, or 0 if the key does not exist.
     public long revision(Key key) {
         return keyValue(key).map(KeyValue::modRevision).orElse(0L);
     }

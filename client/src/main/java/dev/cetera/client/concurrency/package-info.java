@@ -1,8 +1,13 @@
-/// What is made of keys and leases: a [Session] is a lease that is kept alive; [Mutex], [ReadWriteMutex] and
-/// [Election] are queues of keys on one ([WaiterKey] is a place in such a queue, [WaiterLeasePool] what makes late
-/// requests for one void); [Barrier], [DoubleBarrier], [DistributedQueue] and [PriorityQueue] meet and hand
-/// over; [Stm] makes transactions out of code. Keys are laid out as etcd's own client does it, so that
-/// programs in Java and Go can use the same ones.
+/// Coordination recipes built on keys and leases.
+///
+/// - [Session] is a lease that is kept alive.
+/// - [Mutex], [ReadWriteMutex] and [Election] are queues of keys that belong to sessions. Internally, [WaiterKey] is an
+///   entry in such a queue, and [WaiterLeasePool] invalidates late requests for one.
+/// - [Barrier] and [DoubleBarrier] synchronize processes; [DistributedQueue] and [PriorityQueue] pass values between
+///   them.
+/// - [Stm] runs a function as a transaction.
+///
+/// The key layout is that of etcd's Go client, so Java and Go programs can share the same keys.
 @NullMarked
 package dev.cetera.client.concurrency;
 

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Keys that are read often and written seldom, kept here without ever being stale. A linearizable read of a
-/// single key that was read before costs nothing, and goes on while no member can be reached, for as long as
-/// the lease lives; whoever else writes such a key waits until this side has given it up.
+/// A client-side cache, never stale, for keys that are read often and written rarely. A repeated linearizable read of a
+/// single key sends no request, and succeeds even while no member is reachable, for as long as the lease is alive.
+/// Another client that writes such a key waits until this client has released it.
 ///
 /// ```java
 /// try (var leasing = Leasing.open(client, "leasing/")) {
@@ -23,12 +23,11 @@ import java.util.concurrent.atomic.AtomicReference;
 /// }
 /// ```
 ///
-/// All who write keys that may be cached must write them through a leasing client on the same prefix, in Java
-/// or Go. Keys that are attached to a lease are not cached. Ranges, and reads at a revision, are for the
-/// members.
+/// Every writer of a key that may be cached must use a leasing client, in Java or Go, with the same prefix. Keys
+/// attached to a lease are not cached. Range reads and reads at a revision always go to the cluster.
 ///
-/// When the lease is lost, or may be, by this side's clock, the cache is empty; it begins anew by itself.
-/// Shared by any threads.
+/// When the lease is lost, or may be according to the local clock, the cache is cleared; caching then resumes
+/// automatically. Thread-safe.
 public final class Leasing implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -45,18 +44,18 @@ public final class Leasing implements AutoCloseable {
         this.session = new AtomicReference<>(first);
     }
 
-    /// With [LeasingOption#DEFAULTS].
+    /// Opens a cache with [LeasingOption#DEFAULTS].
     ///
-    /// @param prefix what all leasing keys begin with, and nothing else
+    /// @param prefix the prefix of all leasing keys, which no other key may have
     public static Leasing open(Client client, String prefix) {
         return open(client, Key.of(prefix), LeasingOption.DEFAULTS);
     }
 
-    /// Grants a lease, and waits until a member has taken the watch of the leasing keys.
+    /// Grants a lease and blocks until a member has created the watch on the leasing keys.
     ///
-    /// @param prefix what all leasing keys begin with, and nothing else; not empty
-    /// @throws dev.cetera.client.EtcdException if the members refuse that, or don't answer for as long as the
-    ///     lease would live
+    /// @param prefix the prefix of all leasing keys, which no other key may have; not empty
+    /// @throws dev.cetera.client.EtcdException if the cluster rejects either request, or does not respond within the
+    ///     lease's TTL
     public static Leasing open(Client client, Key prefix, LeasingOption option) {
         var names = new Namespace(prefix);
         var leasing = new Leasing(client, names, option, await(LeasingSession.begin(client, names, option)));
@@ -76,20 +75,20 @@ public final class Leasing implements AutoCloseable {
         }
     }
 
-    /// The client's keys and values, through the cache. Writes of the leasing keys themselves, or of ranges
-    /// with some of them, fail with an [IllegalArgumentException].
+    /// Returns a [KV] that reads and writes through the cache. A write to a leasing key, or to a range that includes
+    /// leasing keys, fails with an [IllegalArgumentException].
     public KV kv() {
         var timeout = client.config().timeout();
         return KV.over(new LeasingKV(this, client.kv().async(), timeout.isZero() ? OperationDeadline.NONE : timeout.toNanos()));
     }
 
-    /// How many keys are owned now.
+    /// Returns the number of keys that this client currently owns.
     public int size() {
         return session().cache().size();
     }
 
-    /// Gives up all keys, so that nobody need wait for them; if no member answers they are free when the
-    /// lease's time is over. What reads and writes from then on does so without a cache.
+    /// Releases all keys, so that other writers need not wait for them. If no member responds, they are released when
+    /// the lease expires. Later reads and writes work without a cache.
     @Override
     public void close() {
         closed = true;

@@ -2,12 +2,12 @@ package dev.cetera.client.leasing;
 
 import java.time.Duration;
 
-/// How keys are owned.
+/// Options for a [Leasing] cache.
 ///
-/// @param ttl how long others wait for the keys of a process that died; at least a second
-/// @param mostKeys that are owned at a time, at least 1: those that were not read for longest are given up
+/// @param ttl how long other writers wait for the keys of a dead process; at least one second
+/// @param mostKeys the maximum number of owned keys, at least 1; the least recently read keys are released first
 public record LeasingOption(Duration ttl, int mostKeys) {
-    /// A minute, 10,000 keys.
+    /// A TTL of one minute and at most 10,000 keys.
     public static final LeasingOption DEFAULTS = new LeasingOption(Duration.ofSeconds(60), 10_000);
 
     public LeasingOption {

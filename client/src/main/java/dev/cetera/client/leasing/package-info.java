@@ -1,12 +1,13 @@
-/// A cache of single keys that is never stale, as long as all who write them use a leasing client on the same
-/// prefix. Whoever reads a key through [Leasing] comes to own it: a *leasing key*, which is the prefix and the
-/// key's name, says so to everybody, and goes with its owner's lease.
-/// As long as it is there nobody writes the key but its owner, who may therefore answer from what it has. All
-/// others write `REVOKE` to the leasing key and wait until the owner has forgotten the key and deleted it.
-/// Names and words are those of etcd's own client, so that programs in Java and Go can share a prefix.
+/// A cache of single keys that is never stale, provided that all writers use a leasing client with the same prefix.
 ///
-/// [LeasingKV] reads, [GuardedWrite] writes; [LeaseCache] is the cache, [LeasingSession] the lease it stands and falls with and
-/// the watch that brings others' wishes.
+/// A client that reads a key through [Leasing] becomes its owner. Ownership is recorded in a *leasing key*, which is
+/// the prefix followed by the key and is attached to the owner's lease. While the leasing key exists, only the owner
+/// writes the key, so the owner can serve reads from its cache. Any other writer puts `REVOKE` into the leasing key and
+/// waits until the owner has evicted the key and deleted the leasing key. Key names and values are those of etcd's Go
+/// client, so Java and Go programs can share a prefix.
+///
+/// Internally, [LeasingKV] handles reads and [GuardedWrite] handles writes. [LeaseCache] is the cache; [LeasingSession]
+/// holds the lease that it depends on and the watch for revocation requests.
 @NullMarked
 package dev.cetera.client.leasing;
 

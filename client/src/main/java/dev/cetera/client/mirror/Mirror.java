@@ -8,7 +8,7 @@ import dev.cetera.client.WatchIterator;
 import dev.cetera.client.WatchOption;
 import java.util.function.Consumer;
 
-/// Copies a range: first [#base], then [#changes]. Together they miss nothing and tell nothing twice.
+/// Replicates a key range: call [#base], then [#changes]. Together they deliver everything, without gaps or duplicates.
 public final class Mirror {
     private static final int PAGE = 1000;
 
@@ -22,14 +22,14 @@ public final class Mirror {
         this.revision = revision;
     }
 
-    /// As of now.
+    /// Creates a mirror at the current revision.
     public static Mirror of(Client client, KeyRange keys) {
         // Of a key that whoever may read the range may read.
         var now = client.kv().get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly());
         return at(client, keys, now.header().revision());
     }
 
-    /// As of a revision; for going on where an earlier mirror stopped.
+    /// Creates a mirror at `revision`, for example to resume where an earlier mirror stopped.
     public static Mirror at(Client client, KeyRange keys, long revision) {
         return new Mirror(client, keys, revision);
     }
@@ -38,7 +38,7 @@ public final class Mirror {
         return revision;
     }
 
-    /// All keys as they were at the revision, in their order, some at a time.
+    /// Passes all keys at the mirror's revision to `pages`, in key order and one page at a time.
     public void base(Consumer<GetResponse> pages) {
         var from = keys;
         while (true) {
@@ -53,7 +53,8 @@ public final class Mirror {
         }
     }
 
-    /// All that came after the revision. Goes on over other members when one fails, or has lost the others.
+    /// Watches all changes after the mirror's revision. Fails over to another member when one fails or is partitioned
+    /// from the cluster.
     public WatchIterator changes() {
         var option = WatchOption.DEFAULTS.withStartRevision(revision + 1).requiringLeader();
         return client.watch().open(keys, option);

@@ -1,5 +1,5 @@
-/// A copy of keys somewhere else: [Mirror] hands over all there is at one revision, page by page, and then
-/// every change after it.
+/// Replication of keys to another store. [Mirror] delivers a paginated listing at one revision, and then every later
+/// change.
 @NullMarked
 package dev.cetera.client.mirror;
 

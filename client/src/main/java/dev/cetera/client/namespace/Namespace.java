@@ -13,7 +13,8 @@ import dev.cetera.client.WatchListener;
 import dev.cetera.client.WatchOption;
 import dev.cetera.client.Watching;
 
-/// The keys with a prefix, under names without it. Nothing outside can be reached, whatever is asked for.
+/// A view of the keys under a prefix, with the prefix removed. No request through it can reach a key outside the
+/// prefix.
 public final class Namespace {
     private final Key prefix;
 
@@ -32,7 +33,7 @@ public final class Namespace {
         return KV.over(new NamespaceKV(all.async(), this));
     }
 
-    /// Watches by callback, under names without the prefix.
+    /// Starts a watch within the namespace. `keys` and the keys of events are without the prefix.
     public Watching listen(Watch all, KeyRange keys, WatchOption option, WatchListener listener) {
         return all.listen(outer(keys), option, new WatchListener() {
             @Override
@@ -47,7 +48,7 @@ public final class Namespace {
         });
     }
 
-    /// What is left of a lease; of its keys only those in here are named.
+    /// Returns the remaining TTL of a lease. Only attached keys within the namespace are listed.
     public Lease.TimeToLiveResponse timeToLive(Lease all, long id, Lease.Keys keys) {
         var answer = all.timeToLive(id, keys);
         var own = answer.keys().stream()
@@ -57,12 +58,12 @@ public final class Namespace {
         return new Lease.TimeToLiveResponse(answer.header(), answer.id(), answer.ttl(), answer.grantedTtl(), own);
     }
 
-    /// What a key in here is called outside.
+    /// Returns the full key for a key in the namespace, by adding the prefix.
     public Key outer(Key key) {
         return prefix.plus(key);
     }
 
-    /// The same of a range; the end of one without an end is where the prefix ends.
+    /// Returns the full range for a range in the namespace. An unbounded range ends at the end of the prefix.
     public KeyRange outer(KeyRange keys) {
         if (keys.isSingle()) {
             return KeyRange.of(outer(keys.key()));
@@ -72,7 +73,7 @@ public final class Namespace {
         return KeyRange.between(first, keys.isOpen() ? prefix.prefixEnd() : outer(keys.end()));
     }
 
-    /// What a key that begins with the prefix is called in here.
+    /// Removes the prefix from a full key, which must start with it.
     public Key inner(Key key) {
         return key.without(prefix.length());
     }

@@ -1,5 +1,5 @@
-/// A part of the keys as if it were all of them: [Namespace] puts a prefix before every key that goes out, and
-/// takes it from every key that comes back.
+/// Isolation of a key prefix as its own keyspace. [Namespace] adds the prefix to every key in a request and removes it
+/// from every key in a response.
 @NullMarked
 package dev.cetera.client.namespace;
 

@@ -12,9 +12,9 @@ import java.util.Objects;
 import java.util.concurrent.ForkJoinPool;
 import org.jspecify.annotations.Nullable;
 
-/// Makes grpc-java find services by name, and follow those who serve: a channel to `etcd:///greeter` goes to
-/// the addresses that are registered for `greeter`. When there are none any more gRPC goes on with the last
-/// ones. Its signatures are gRPC's, as that is whom it speaks to.
+/// A grpc-java name resolver provider that discovers services in etcd and tracks their addresses. A channel to
+/// `etcd:///greeter` connects to the addresses registered for `greeter`. If all are unregistered, gRPC keeps using the
+/// last known ones. The signatures use gRPC types because gRPC is the caller.
 ///
 /// ```java
 /// NameResolverRegistry.getDefaultRegistry().register(new NamedServices(client));
@@ -26,6 +26,8 @@ public final class NamedServices extends NameResolverProvider {
 
     private final Client client;
 
+    /// Creates a provider that resolves names through `client`.
+    ///
     /// @param client must outlive the channels
     public NamedServices(Client client) {
         this.client = client;

@@ -7,8 +7,8 @@ import dev.cetera.client.PutOption;
 import dev.cetera.client.Value;
 import java.util.List;
 
-/// The addresses of services. Each is a key, the service's name, a slash and the address; put on the lease of
-/// a session it goes with whoever serves there.
+/// A registry of service addresses. Each address is a key of the form `service/address`. Attach it to a session's lease
+/// to have it removed when the serving process ends.
 public final class Naming {
     private final KV kv;
 
@@ -16,9 +16,9 @@ public final class Naming {
         this.kv = kv;
     }
 
-    /// Adds an address, `host:port`.
+    /// Registers an address of the form `host:port`.
     ///
-    /// @param option with a lease, most often
+    /// @param option usually sets a lease
     public void register(String service, String address, PutOption option) {
         var value = "{\"Op\":0,\"Addr\":" + quoted(address) + ",\"Metadata\":null}";
         kv.put(prefix(service).plus(address), Value.of(value), option);

@@ -1,6 +1,6 @@
-/// Names of services, behind which the addresses of those who serve stand as keys. [Naming] puts addresses
-/// there and takes them away; [NamedServices] tells channels of grpc-java of them. Laid out as by etcd's own
-/// client, so that programs in Java and Go find each other.
+/// Service discovery, with the addresses of each service stored as keys. [Naming] registers and unregisters addresses,
+/// and [NamedServices] resolves them for grpc-java channels. The key layout is that of etcd's Go client, so Java and Go
+/// programs can discover each other.
 @NullMarked
 package dev.cetera.client.naming;
 

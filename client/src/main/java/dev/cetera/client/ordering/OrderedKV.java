@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/// Never answers from an older state than it has before, even where a serializable read meets a member that is
-/// behind: then it asks again, which takes the next member, and fails when all have had several turns.
+/// A wrapper that never returns a response older than one it has already returned. If a serializable read reaches a
+/// lagging member, the wrapper retries on the next member, and fails after trying all of them several times.
 public final class OrderedKV implements AsyncKV {
     private static final int MAX_ATTEMPTS = 25;
     private static final long PAUSE_MILLIS = 20;
@@ -52,7 +52,7 @@ public final class OrderedKV implements AsyncKV {
         return ordered(() -> all.delete(delete), 0);
     }
 
-    /// One that writes is agreed upon by all, so it is never behind, and is not done twice.
+    /// Commits a transaction. One that writes goes through consensus, so it is never stale and is not retried.
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
         return ordered(() -> all.commit(txn), onlyReads(txn) ? seen.get() : 0);

@@ -1,5 +1,5 @@
-/// Reads that never go back in time: [OrderedKV] remembers the highest revision that it has seen, and asks
-/// another member when one is behind it.
+/// Monotonic reads. [OrderedKV] tracks the highest revision that it has seen, and retries on another member when a
+/// response is older.
 @NullMarked
 package dev.cetera.client.ordering;
 
