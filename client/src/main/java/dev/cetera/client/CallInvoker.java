@@ -20,7 +20,7 @@ record CallInvoker(Transport transport, CallSettings settings) {
 
     CallInvoker within(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
-            throw new IllegalArgumentException("a time limit of " + timeout);
+            throw new IllegalArgumentException("timeout must be positive: " + timeout);
         }
         return new CallInvoker(transport, settings.withTimeout(timeout));
     }

@@ -302,7 +302,7 @@ public final class Client implements AutoCloseable {
             return true;
         } catch (IllegalArgumentException e) {
             if (leftOut.add(url)) {
-                LOG.log(System.Logger.Level.WARNING, "a member's URL is left out: " + e.getMessage());
+                LOG.log(System.Logger.Level.WARNING, "ignoring an invalid advertised client URL: " + e.getMessage());
             }
             return false;
         }

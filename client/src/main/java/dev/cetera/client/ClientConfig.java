@@ -81,7 +81,8 @@ public record ClientConfig(
 
         public Limits {
             if (sendBytes <= 0 || receiveBytes <= 0) {
-                throw new IllegalArgumentException("limits of " + sendBytes + " and " + receiveBytes + " bytes");
+                throw new IllegalArgumentException(
+                        "message size limits must be positive: send " + sendBytes + ", receive " + receiveBytes);
             }
             if (sendBytes > receiveBytes) {
                 throw new IllegalArgumentException("gRPC message recv limit (" + receiveBytes

@@ -87,7 +87,7 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
             return;
         }
         var why = failure == null
-                ? new ConnectionException("the member ended the stream", EtcdException.Fate.UNKNOWN)
+                ? new ConnectionException("keep-alive stream closed by the member", EtcdException.Fate.UNKNOWN)
                 : EtcdException.from(failure);
         boolean mayPass = why.code() == Code.UNAVAILABLE
                 || why.code() == Code.INTERNAL

@@ -161,7 +161,7 @@ final class Protos {
                 case LEASE ->
                     message.setTarget(dev.cetera.api.etcdserverpb.Compare.CompareTarget.LEASE)
                             .setLease(number);
-                case VALUE -> throw new IllegalStateException("a value compared with a number");
+                case VALUE -> throw new IllegalStateException("cannot compare a value with a number");
             }
         }
         return message.build();
@@ -189,7 +189,7 @@ final class Protos {
             case RESPONSE_PUT -> putDone(op.getResponsePut());
             case RESPONSE_DELETE_RANGE -> deleted(op.getResponseDeleteRange());
             case RESPONSE_TXN -> committed(op.getResponseTxn());
-            case RESPONSE_NOT_SET -> throw new IllegalArgumentException("an empty answer in a transaction's answer");
+            case RESPONSE_NOT_SET -> throw new IllegalArgumentException("txn response contains an empty operation response");
         };
     }
 }

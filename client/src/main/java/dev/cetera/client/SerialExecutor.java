@@ -95,7 +95,7 @@ final class SerialExecutor implements Executor {
             task.run();
         } catch (Throwable e) {
             try {
-                LOG.log(System.Logger.Level.ERROR, "a listener failed", e);
+                LOG.log(System.Logger.Level.ERROR, "uncaught exception in a callback", e);
             } catch (Throwable unsaid) {
                 // There may be no memory to say it.
             }

@@ -26,7 +26,7 @@ final class SrvLookup {
         found.addAll(lookup("_etcd-client-ssl" + suffix + "._tcp." + domain, "https", server));
         found.addAll(lookup("_etcd-client" + suffix + "._tcp." + domain, "http", server));
         if (found.isEmpty()) {
-            throw new IllegalArgumentException("no SRV records of etcd's clients for " + domain);
+            throw new IllegalArgumentException("no etcd client SRV records found for " + domain);
         }
         return found;
     }
@@ -58,7 +58,7 @@ final class SrvLookup {
     static String endpoint(String record, String scheme) {
         var fields = FIELDS.split(record.strip(), -1);
         if (fields.length != 4) {
-            throw new IllegalArgumentException("not an SRV record: " + record);
+            throw new IllegalArgumentException("malformed SRV record: " + record);
         }
         var host = fields[3].toLowerCase(Locale.ROOT);
         if (host.endsWith(".")) {

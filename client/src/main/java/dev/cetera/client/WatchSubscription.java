@@ -34,7 +34,7 @@ final class WatchSubscription implements Flow.Subscription {
     public void request(long count) {
         serial.execute(() -> {
             if (count <= 0) {
-                fail(new IllegalArgumentException("a request for " + count));
+                fail(new IllegalArgumentException("subscription demand must be positive: " + count));
                 return;
             }
             demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;

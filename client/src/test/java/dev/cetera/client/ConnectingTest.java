@@ -167,7 +167,7 @@ class ConnectingTest {
             assertThat(SrvLookup.endpoints("example.com", "", at))
                     .containsExactly("https://a.example.com:2379", "http://b.example.com:2380");
             assertThatThrownBy(() -> SrvLookup.endpoints("nowhere.example.com", "", at))
-                    .hasMessage("no SRV records of etcd's clients for nowhere.example.com");
+                    .hasMessage("no etcd client SRV records found for nowhere.example.com");
         }
         thread.join();
     }

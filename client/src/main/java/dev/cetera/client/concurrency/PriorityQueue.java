@@ -29,7 +29,7 @@ public final class PriorityQueue {
     /// @param priority from 0, which is dequeued first, to 65535
     public void enqueue(Value value, int priority) {
         if (priority < 0 || priority > MAX_PRIORITY) {
-            throw new IllegalArgumentException("a priority of " + priority);
+            throw new IllegalArgumentException("priority must be between 0 and " + MAX_PRIORITY + ": " + priority);
         }
         var own = prefix.plus("%05d/".formatted(priority));
         while (true) {

@@ -131,7 +131,7 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
             case CREATE_REVISION -> kv.createRevision();
             case MOD_REVISION -> kv.modRevision();
             case LEASE -> kv.lease();
-            case VALUE -> throw new IllegalArgumentException("a value is no number");
+            case VALUE -> throw new IllegalArgumentException("VALUE is not a numeric property");
         };
     }
 }

@@ -154,7 +154,7 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         var scope = WriteSet.of(op);
         if (scope.meets(leasingKeys())) {
             return CompletableFuture.failedFuture(
-                    new IllegalArgumentException("leasing keys are written by their owners alone: " + op));
+                    new IllegalArgumentException("cannot write to keys under the leasing prefix: " + op));
         }
         return new GuardedWrite<>(leasing, all, limitNanos, op, scope, answer).begin();
     }

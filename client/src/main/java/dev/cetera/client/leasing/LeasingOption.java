@@ -12,10 +12,10 @@ public record LeasingOption(Duration ttl, int mostKeys) {
 
     public LeasingOption {
         if (ttl.compareTo(Duration.ofSeconds(1)) < 0) {
-            throw new IllegalArgumentException("a lease of " + ttl);
+            throw new IllegalArgumentException("ttl must be at least 1 second: " + ttl);
         }
         if (mostKeys < 1) {
-            throw new IllegalArgumentException("at most " + mostKeys + " keys");
+            throw new IllegalArgumentException("mostKeys must be at least 1: " + mostKeys);
         }
     }
 

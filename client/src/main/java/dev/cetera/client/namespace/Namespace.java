@@ -24,7 +24,7 @@ public final class Namespace {
 
     public Namespace(Key prefix) {
         if (prefix.isEmpty()) {
-            throw new IllegalArgumentException("a namespace without a prefix");
+            throw new IllegalArgumentException("namespace prefix must not be empty");
         }
         this.prefix = prefix;
     }

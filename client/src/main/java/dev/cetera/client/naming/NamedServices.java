@@ -60,7 +60,7 @@ public final class NamedServices extends NameResolverProvider {
         }
         var path = Objects.requireNonNullElse(target.getPath(), "");
         if (path.length() < 2) {
-            throw new IllegalArgumentException("the target " + target + " names no service: etcd:///service");
+            throw new IllegalArgumentException("target " + target + " has no service name; expected etcd:///service");
         }
         var offload = args.getOffloadExecutor();
         return new ServiceNameResolver(client, path.substring(1), offload == null ? ForkJoinPool.commonPool() : offload);

@@ -23,7 +23,7 @@ public record Address(String text, boolean secure, String host, int port) {
         switch (scheme) {
             case "unix", "unixs" -> {
                 if (rest.isEmpty()) {
-                    throw new IllegalArgumentException("endpoint \"" + text + "\" has no path");
+                    throw new IllegalArgumentException("endpoint \"" + text + "\" has no socket path");
                 }
                 return new Address(text, scheme.equals("unixs"), rest, -1);
             }
@@ -48,7 +48,7 @@ public record Address(String text, boolean secure, String host, int port) {
             try {
                 port = Integer.parseInt(authority.substring(colon + 1));
             } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("endpoint \"" + text + "\" has no number as its port", e);
+                throw new IllegalArgumentException("endpoint \"" + text + "\" has a non-numeric port", e);
             }
         }
         if (bracketed && host.endsWith("]")) {

@@ -65,7 +65,7 @@ final class ChannelFactory {
         NettyChannelBuilder builder;
         if (address.isSocketFile()) {
             if (!Epoll.isAvailable()) {
-                throw new IllegalArgumentException("endpoints unix:// need Linux");
+                throw new IllegalArgumentException("unix:// endpoints require Linux");
             }
             builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(address.host()))
                     .channelType(EpollDomainSocketChannel.class, DomainSocketAddress.class)

@@ -153,7 +153,7 @@ final class Endpoint {
         lock.lock();
         try {
             if (channel == null) {
-                throw new IllegalStateException("an endpoint without a connection");
+                throw new IllegalStateException("endpoint has no channel");
             }
             return channel;
         } finally {

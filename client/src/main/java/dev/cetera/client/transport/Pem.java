@@ -66,7 +66,7 @@ final class Pem {
                     return pkcs8(tagged(SEQUENCE, VERSION_0, tagged(SEQUENCE, EC, curve(der)), tagged(OCTETS, der)));
                 }
                 case "ENCRYPTED PRIVATE KEY" ->
-                    throw new GeneralSecurityException("the key in " + file + " is encrypted");
+                    throw new GeneralSecurityException("the private key in " + file + " is encrypted");
                 default -> {} // parameters of a curve, a certificate beside its key
             }
         }
@@ -86,7 +86,7 @@ final class Pem {
                 last = e; // of another algorithm
             }
         }
-        throw new GeneralSecurityException("a private key of no known algorithm", last);
+        throw new GeneralSecurityException("unsupported private key algorithm", last);
     }
 
     /// The curve's name out of a SEC1 key: what stands in the field with tag 0.
@@ -100,7 +100,7 @@ final class Pem {
             }
             at += header + length;
         }
-        throw new GeneralSecurityException("a key that doesn't name its curve");
+        throw new GeneralSecurityException("EC private key does not specify its curve");
     }
 
     private static int headerLength(byte[] der, int at) {

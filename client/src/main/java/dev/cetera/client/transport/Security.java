@@ -54,7 +54,7 @@ public final class Security {
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("TLS can't be set up: " + e.getMessage(), e);
+            throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
         }
     }
 
@@ -83,7 +83,7 @@ public final class Security {
                 return found;
             }
         }
-        throw new GeneralSecurityException("no trust manager for X.509");
+        throw new GeneralSecurityException("no X.509 trust manager available");
     }
 
     private record Identity(X509Certificate[] chain, PrivateKey key) {}
@@ -132,7 +132,7 @@ public final class Security {
                 this.times = times();
                 this.current = loader.load();
             } catch (IOException | GeneralSecurityException | RuntimeException e) {
-                throw new IllegalArgumentException(files + " can't be used for TLS: " + e.getMessage(), e);
+                throw new IllegalArgumentException("cannot load TLS files " + files + ": " + e.getMessage(), e);
             }
         }
 
@@ -145,7 +145,9 @@ public final class Security {
                     times = now;
                 }
             } catch (IOException | GeneralSecurityException | RuntimeException e) {
-                LOG.log(System.Logger.Level.WARNING, files + " can't be used, what they said before is: " + e);
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "cannot reload TLS files " + files + ": " + e + "; keeping the previous certificates");
             } finally {
                 lock.unlock();
             }
@@ -238,7 +240,7 @@ public final class Security {
             int port = peer.indexOf(':'); // gRPC takes it for a part of such a name
             var host = port < 0 ? peer : peer.substring(0, port);
             if (!isFor(host, chain[0])) {
-                throw new CertificateException("the certificate is not for " + host);
+                throw new CertificateException("server certificate is not valid for host " + host);
             }
         }
 
@@ -279,18 +281,18 @@ public final class Security {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
                 throws CertificateException {
-            throw new CertificateException("this is no server");
+            throw new CertificateException("cannot verify client certificates on the client side");
         }
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
                 throws CertificateException {
-            throw new CertificateException("this is no server");
+            throw new CertificateException("cannot verify client certificates on the client side");
         }
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-            throw new CertificateException("this is no server");
+            throw new CertificateException("cannot verify client certificates on the client side");
         }
 
         @Override

@@ -21,7 +21,8 @@ class SecurityTest {
             var rsa = file("rsa");
             assertThatThrownBy(() -> Security.context(null, rsa, other, Security.Checks.ALL))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageEndingWith("can't be used for TLS: private key does not match public key");
+                    .hasMessageStartingWith("cannot load TLS files ")
+                    .hasMessageEndingWith(": private key does not match public key");
         }
         assertThat(Security.context(null, file("rsa"), file("rsa-pkcs1"), Security.Checks.ALL))
                 .isNotNull();
