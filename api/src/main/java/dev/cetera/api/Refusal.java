@@ -106,10 +106,12 @@ public enum Refusal {
         this.text = text;
     }
 
+    /// Returns the gRPC status code.
     public Code code() {
         return code;
     }
 
+    /// Returns the exact error message.
     public String text() {
         return text;
     }
@@ -125,6 +127,7 @@ public enum Refusal {
         };
     }
 
+    /// Returns the code and the message as a gRPC status.
     public Status status() {
         return code.toStatus().withDescription(text);
     }

@@ -8,51 +8,65 @@ import java.util.concurrent.CompletableFuture;
 /// A future fails with an [EtcdException]. Completing it early, with `cancel` or `orTimeout`, cancels the call.
 /// Completing a future derived from it, with `thenApply` or a similar method, does not.
 public interface AsyncKV {
+    /// Reads a key or a range.
     CompletableFuture<GetResponse> get(Op.Get get);
 
+    /// Writes a key.
     CompletableFuture<PutResponse> put(Op.Put put);
 
+    /// Deletes a key or a range.
     CompletableFuture<DeleteResponse> delete(Op.Delete delete);
 
+    /// Executes a transaction atomically.
     CompletableFuture<TxnResponse> commit(Txn txn);
 
+    /// Discards all history before `revision`.
     CompletableFuture<CompactResponse> compact(long revision, CompactOption option);
 
     /// Returns a view that applies `timeout` to each call.
     AsyncKV within(Duration timeout);
 
+    /// Reads a key or a range.
     default CompletableFuture<GetResponse> get(String key) {
         return get(Op.get(key));
     }
 
+    /// Reads a key or a range.
     default CompletableFuture<GetResponse> get(Key key) {
         return get(Op.get(key));
     }
 
+    /// Reads a key or a range.
     default CompletableFuture<GetResponse> get(KeyRange keys) {
         return get(Op.get(keys));
     }
 
+    /// Writes a key.
     default CompletableFuture<PutResponse> put(String key, String value) {
         return put(Op.put(key, value));
     }
 
+    /// Writes a key.
     default CompletableFuture<PutResponse> put(Key key, Value value) {
         return put(Op.put(key, value));
     }
 
+    /// Writes a key.
     default CompletableFuture<PutResponse> put(Key key, Value value, PutOption option) {
         return put(Op.put(key, value, option));
     }
 
+    /// Deletes a key or a range.
     default CompletableFuture<DeleteResponse> delete(String key) {
         return delete(Op.delete(key));
     }
 
+    /// Deletes a key or a range.
     default CompletableFuture<DeleteResponse> delete(KeyRange keys) {
         return delete(Op.delete(keys));
     }
 
+    /// Executes an operation of any type.
     default CompletableFuture<? extends OpResponse> run(Op op) {
         if (op instanceof Op.Get get) {
             return get(get);

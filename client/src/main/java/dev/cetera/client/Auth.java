@@ -63,10 +63,12 @@ public final class Auth {
         READ_WRITE
     }
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public Auth within(Duration timeout) {
         return new Auth(calls.within(timeout));
     }
@@ -77,58 +79,72 @@ public final class Auth {
         return CallInvoker.await(async().enable());
     }
 
+    /// Disables authentication.
     public DoneResponse disable() {
         return CallInvoker.await(async().disable());
     }
 
+    /// Creates a user with a password.
     public DoneResponse addUser(String name, String password) {
         return CallInvoker.await(async().addUser(name, password));
     }
 
+    /// Returns the roles of a user.
     public UserResponse user(String name) {
         return CallInvoker.await(async().user(name));
     }
 
+    /// Lists the names of all users.
     public NamesResponse users() {
         return CallInvoker.await(async().users());
     }
 
+    /// Deletes a user.
     public DoneResponse deleteUser(String name) {
         return CallInvoker.await(async().deleteUser(name));
     }
 
+    /// Changes a user's password.
     public DoneResponse changePassword(String name, String password) {
         return CallInvoker.await(async().changePassword(name, password));
     }
 
+    /// Grants a role to a user.
     public DoneResponse grantRole(String user, String role) {
         return CallInvoker.await(async().grantRole(user, role));
     }
 
+    /// Revokes a role from a user.
     public DoneResponse revokeRole(String user, String role) {
         return CallInvoker.await(async().revokeRole(user, role));
     }
 
+    /// Creates a role.
     public DoneResponse addRole(String name) {
         return CallInvoker.await(async().addRole(name));
     }
 
+    /// Returns the permissions of a role.
     public RoleResponse role(String name) {
         return CallInvoker.await(async().role(name));
     }
 
+    /// Lists the names of all roles.
     public NamesResponse roles() {
         return CallInvoker.await(async().roles());
     }
 
+    /// Deletes a role.
     public DoneResponse deleteRole(String name) {
         return CallInvoker.await(async().deleteRole(name));
     }
 
+    /// Grants a permission to a role.
     public DoneResponse grantPermission(String role, Permission permission) {
         return CallInvoker.await(async().grantPermission(role, permission));
     }
 
+    /// Revokes a role's permission on a key range.
     public DoneResponse revokePermission(String role, KeyRange keys) {
         return CallInvoker.await(async().revokePermission(role, keys));
     }
@@ -137,6 +153,7 @@ public final class Auth {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [Auth#enable].
         public CompletableFuture<DoneResponse> enable() {
             return calls.call(
                     AuthGrpc.getAuthEnableMethod(),
@@ -145,6 +162,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#disable].
         public CompletableFuture<DoneResponse> disable() {
             return calls.call(
                     AuthGrpc.getAuthDisableMethod(),
@@ -153,6 +171,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#addUser].
         public CompletableFuture<DoneResponse> addUser(String name, String password) {
             return calls.call(
                     AuthGrpc.getUserAddMethod(),
@@ -164,6 +183,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#user].
         public CompletableFuture<UserResponse> user(String name) {
             return calls.call(
                     AuthGrpc.getUserGetMethod(),
@@ -172,6 +192,7 @@ public final class Auth {
                     answer -> new UserResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
         }
 
+        /// The asynchronous form of [Auth#users].
         public CompletableFuture<NamesResponse> users() {
             return calls.call(
                     AuthGrpc.getUserListMethod(),
@@ -180,6 +201,7 @@ public final class Auth {
                     answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getUsersList()));
         }
 
+        /// The asynchronous form of [Auth#deleteUser].
         public CompletableFuture<DoneResponse> deleteUser(String name) {
             return calls.call(
                     AuthGrpc.getUserDeleteMethod(),
@@ -188,6 +210,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#changePassword].
         public CompletableFuture<DoneResponse> changePassword(String name, String password) {
             return calls.call(
                     AuthGrpc.getUserChangePasswordMethod(),
@@ -199,6 +222,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#grantRole].
         public CompletableFuture<DoneResponse> grantRole(String user, String role) {
             return calls.call(
                     AuthGrpc.getUserGrantRoleMethod(),
@@ -210,6 +234,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#revokeRole].
         public CompletableFuture<DoneResponse> revokeRole(String user, String role) {
             return calls.call(
                     AuthGrpc.getUserRevokeRoleMethod(),
@@ -221,6 +246,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#addRole].
         public CompletableFuture<DoneResponse> addRole(String name) {
             return calls.call(
                     AuthGrpc.getRoleAddMethod(),
@@ -229,6 +255,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#role].
         public CompletableFuture<RoleResponse> role(String name) {
             return calls.call(
                     AuthGrpc.getRoleGetMethod(),
@@ -239,6 +266,7 @@ public final class Auth {
                             answer.getPermList().stream().map(Auth::permission).toList()));
         }
 
+        /// The asynchronous form of [Auth#roles].
         public CompletableFuture<NamesResponse> roles() {
             return calls.call(
                     AuthGrpc.getRoleListMethod(),
@@ -247,6 +275,7 @@ public final class Auth {
                     answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
         }
 
+        /// The asynchronous form of [Auth#deleteRole].
         public CompletableFuture<DoneResponse> deleteRole(String name) {
             return calls.call(
                     AuthGrpc.getRoleDeleteMethod(),
@@ -255,6 +284,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#grantPermission].
         public CompletableFuture<DoneResponse> grantPermission(String role, Permission permission) {
             return calls.call(
                     AuthGrpc.getRoleGrantPermissionMethod(),
@@ -266,6 +296,7 @@ public final class Auth {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Auth#revokePermission].
         public CompletableFuture<DoneResponse> revokePermission(String role, KeyRange keys) {
             return calls.call(
                     AuthGrpc.getRoleRevokePermissionMethod(),

@@ -68,6 +68,7 @@ public final class Client implements AutoCloseable {
         return builder().endpoints(endpoints).connect();
     }
 
+    /// Returns a builder with the default settings.
     public static ClientBuilder builder() {
         return new ClientBuilder();
     }
@@ -88,10 +89,12 @@ public final class Client implements AutoCloseable {
         return client;
     }
 
+    /// Returns the KV service.
     public KV kv() {
         return kv;
     }
 
+    /// Returns the Watch service.
     public Watch watch() {
         return watch;
     }
@@ -101,18 +104,22 @@ public final class Client implements AutoCloseable {
         return KeyView.open(kv, watch, keys);
     }
 
+    /// Returns the Lease service.
     public Lease lease() {
         return lease;
     }
 
+    /// Returns the Cluster service.
     public Cluster cluster() {
         return new Cluster(calls);
     }
 
+    /// Returns the Maintenance service.
     public Maintenance maintenance() {
         return new Maintenance(calls);
     }
 
+    /// Returns the Auth service.
     public Auth auth() {
         return new Auth(calls);
     }
@@ -129,10 +136,12 @@ public final class Client implements AutoCloseable {
         return new ElectionService(calls);
     }
 
+    /// Returns the configuration that this client was created with.
     public ClientConfig config() {
         return config;
     }
 
+    /// Returns the current endpoints, connected or not.
     public List<String> endpoints() {
         return transport.endpoints();
     }

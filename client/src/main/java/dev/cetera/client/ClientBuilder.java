@@ -27,10 +27,12 @@ public final class ClientBuilder {
 
     ClientBuilder() {}
 
+    /// Sets the endpoints; see [ClientConfig] for their syntax.
     public ClientBuilder endpoints(String... all) {
         return endpoints(List.of(all));
     }
 
+    /// Sets the endpoints; see [ClientConfig] for their syntax.
     public ClientBuilder endpoints(List<String> all) {
         endpoints = List.copyOf(all);
         return this;
@@ -44,11 +46,13 @@ public final class ClientBuilder {
         return endpoints(SrvLookup.endpoints(domain, ""));
     }
 
+    /// Sets the credentials with which the client authenticates.
     public ClientBuilder login(String user, String password) {
         login = Optional.of(new ClientConfig.Login(user, password));
         return this;
     }
 
+    /// Sets the TLS settings.
     public ClientBuilder tls(Tls how) {
         tls = Optional.of(how);
         return this;
@@ -73,6 +77,7 @@ public final class ClientBuilder {
         return this;
     }
 
+    /// Sets which connections are probed; by default, those with open calls.
     public ClientBuilder keepAliveAsks(ClientConfig.KeepAliveConfig.Asks which) {
         keepAlive = new ClientConfig.KeepAliveConfig(keepAlive.interval(), keepAlive.timeout(), which);
         return this;
@@ -108,11 +113,13 @@ public final class ClientBuilder {
         return this;
     }
 
+    /// Sets the supplier of gRPC metadata, which is called for every attempt of every request.
     public ClientBuilder metadata(Supplier<Map<String, String>> supplier) {
         metadata = supplier;
         return this;
     }
 
+    /// Sets the metrics callback for completed requests.
     public ClientBuilder observer(ClientConfig.Observer metrics) {
         observer = metrics;
         return this;
@@ -124,6 +131,7 @@ public final class ClientBuilder {
         return this;
     }
 
+    /// Builds the configuration without connecting.
     public ClientConfig config() {
         return new ClientConfig(
                 endpoints,
@@ -141,6 +149,7 @@ public final class ClientBuilder {
                 executor);
     }
 
+    /// Builds the configuration and creates a client from it; see [Client#connect(ClientConfig)].
     public Client connect() {
         return Client.connect(config());
     }

@@ -77,6 +77,7 @@ public record ClientConfig(
 
     /// The maximum message sizes in bytes. The send limit must not exceed the receive limit.
     public record Limits(int sendBytes, int receiveBytes) {
+        /// The default send limit, 2 MiB.
         public static final int DEFAULT_SEND_BYTES = 2 << 20;
 
         public Limits {

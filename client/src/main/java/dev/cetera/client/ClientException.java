@@ -25,16 +25,19 @@ public final class ClientException extends EtcdException {
             this.text = text;
         }
 
+        /// Returns the exact error message.
         public String text() {
             return text;
         }
     }
 
+    /// Creates an exception with the message of `reason`.
     public ClientException(Reason reason) {
         super(Code.FAILED_PRECONDITION, reason.text(), Fate.NOT_APPLIED);
         this.reason = reason;
     }
 
+    /// Returns the condition that the client detected.
     public Reason reason() {
         return reason;
     }

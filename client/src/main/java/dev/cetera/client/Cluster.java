@@ -50,18 +50,22 @@ public final class Cluster {
         }
     }
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public Cluster within(Duration timeout) {
         return new Cluster(calls.within(timeout));
     }
 
+    /// Lists the members.
     public ListResponse list() {
         return CallInvoker.await(async().list());
     }
 
+    /// Adds a voting member with the given peer URLs.
     public AddResponse add(List<String> peerUrls) {
         return CallInvoker.await(async().add(peerUrls, Role.VOTER));
     }
@@ -71,10 +75,12 @@ public final class Cluster {
         return CallInvoker.await(async().add(peerUrls, Role.LEARNER));
     }
 
+    /// Removes a member.
     public ListResponse remove(long id) {
         return CallInvoker.await(async().remove(id));
     }
 
+    /// Replaces the peer URLs of a member.
     public ListResponse update(long id, List<String> peerUrls) {
         return CallInvoker.await(async().update(id, peerUrls));
     }
@@ -88,6 +94,7 @@ public final class Cluster {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [Cluster#list].
         public CompletableFuture<ListResponse> list() {
             return calls.call(
                     ClusterGrpc.getMemberListMethod(),
@@ -96,6 +103,7 @@ public final class Cluster {
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
+        /// Adds a voting member or a learner with the given peer URLs.
         public CompletableFuture<AddResponse> add(List<String> peerUrls, Role role) {
             return calls.call(
                     ClusterGrpc.getMemberAddMethod(),
@@ -110,6 +118,7 @@ public final class Cluster {
                             members(answer.getMembersList())));
         }
 
+        /// The asynchronous form of [Cluster#remove].
         public CompletableFuture<ListResponse> remove(long id) {
             return calls.call(
                     ClusterGrpc.getMemberRemoveMethod(),
@@ -118,6 +127,7 @@ public final class Cluster {
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
+        /// The asynchronous form of [Cluster#update].
         public CompletableFuture<ListResponse> update(long id, List<String> peerUrls) {
             return calls.call(
                     ClusterGrpc.getMemberUpdateMethod(),
@@ -129,6 +139,7 @@ public final class Cluster {
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
+        /// The asynchronous form of [Cluster#promote].
         public CompletableFuture<ListResponse> promote(long id) {
             return calls.call(
                     ClusterGrpc.getMemberPromoteMethod(),

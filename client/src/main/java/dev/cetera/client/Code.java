@@ -25,6 +25,7 @@ public enum Code {
         this.number = number;
     }
 
+    /// Returns gRPC's numeric value of this code.
     public int number() {
         return number;
     }

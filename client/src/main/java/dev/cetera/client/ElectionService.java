@@ -33,10 +33,12 @@ public final class ElectionService {
     /// The response to a request that returns only a header.
     public record DoneResponse(Header header) {}
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public ElectionService within(Duration timeout) {
         return new ElectionService(calls.within(timeout));
     }
@@ -48,6 +50,7 @@ public final class ElectionService {
         return CallInvoker.await(async().campaign(name, lease, proclamation));
     }
 
+    /// Updates the leader's value without a new election.
     public DoneResponse proclaim(LeaderKey leader, Value proclamation) {
         return CallInvoker.await(async().proclaim(leader, proclamation));
     }
@@ -57,6 +60,7 @@ public final class ElectionService {
         return CallInvoker.await(async().leader(name));
     }
 
+    /// Gives up leadership, so that the next candidate is elected.
     public DoneResponse resign(LeaderKey leader) {
         return CallInvoker.await(async().resign(leader));
     }
@@ -72,6 +76,7 @@ public final class ElectionService {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [ElectionService#campaign].
         public CompletableFuture<CampaignResponse> campaign(Key name, long lease, Value proclamation) {
             return calls.call(
                     ElectionGrpc.getCampaignMethod(),
@@ -90,6 +95,7 @@ public final class ElectionService {
                                     answer.getLeader().getLease())));
         }
 
+        /// The asynchronous form of [ElectionService#proclaim].
         public CompletableFuture<DoneResponse> proclaim(LeaderKey leader, Value proclamation) {
             return calls.call(
                     ElectionGrpc.getProclaimMethod(),
@@ -101,6 +107,7 @@ public final class ElectionService {
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [ElectionService#leader].
         public CompletableFuture<LeaderResponse> leader(Key name) {
             return calls.call(
                     ElectionGrpc.getLeaderMethod(),
@@ -109,6 +116,7 @@ public final class ElectionService {
                     answer -> new LeaderResponse(Protos.header(answer.getHeader()), Protos.keyValue(answer.getKv())));
         }
 
+        /// The asynchronous form of [ElectionService#resign].
         public CompletableFuture<DoneResponse> resign(LeaderKey leader) {
             return calls.call(
                     ElectionGrpc.getResignMethod(),

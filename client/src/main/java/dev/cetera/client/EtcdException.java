@@ -32,6 +32,7 @@ public abstract sealed class EtcdException extends RuntimeException
         this.fate = fate;
     }
 
+    /// Returns the gRPC status code.
     public Code code() {
         return code;
     }

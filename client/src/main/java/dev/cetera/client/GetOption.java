@@ -48,6 +48,7 @@ public record GetOption(
         COUNT
     }
 
+    /// Returns a copy that reads the store at the given revision.
     public GetOption withRevision(long at) {
         return new GetOption(
                 at,
@@ -62,6 +63,7 @@ public record GetOption(
                 maxCreateRevision);
     }
 
+    /// Returns a copy that limits the number of keys returned.
     public GetOption withLimit(long most) {
         return new GetOption(
                 revision,
@@ -76,6 +78,7 @@ public record GetOption(
                 maxCreateRevision);
     }
 
+    /// Returns a copy with the given sort field and direction.
     public GetOption withSort(SortTarget by, SortOrder direction) {
         return new GetOption(
                 revision,
@@ -90,6 +93,7 @@ public record GetOption(
                 maxCreateRevision);
     }
 
+    /// Returns a copy for a serializable read, which may be stale.
     public GetOption withSerializable() {
         return new GetOption(
                 revision,
@@ -104,10 +108,12 @@ public record GetOption(
                 maxCreateRevision);
     }
 
+    /// Returns a copy that omits the values.
     public GetOption withKeysOnly() {
         return withContent(Content.KEYS);
     }
 
+    /// Returns a copy that requests only the number of keys.
     public GetOption withCountOnly() {
         return withContent(Content.COUNT);
     }

@@ -23,6 +23,7 @@ public final class KV {
         return new KV(async);
     }
 
+    /// Returns the asynchronous form of this service.
     public AsyncKV async() {
         return async;
     }
@@ -32,62 +33,77 @@ public final class KV {
         return new KV(async.within(timeout));
     }
 
+    /// Reads one key.
     public GetResponse get(String key) {
         return get(Op.get(key));
     }
 
+    /// Reads one key.
     public GetResponse get(Key key) {
         return get(Op.get(key));
     }
 
+    /// Reads a range with the default options.
     public GetResponse get(KeyRange keys) {
         return get(Op.get(keys));
     }
 
+    /// Reads a key or a range with the given options.
     public GetResponse get(KeyRange keys, GetOption option) {
         return get(Op.get(keys, option));
     }
 
+    /// Reads a key or a range with the given options.
     public GetResponse get(Op.Get get) {
         return CallInvoker.await(async.get(get));
     }
 
+    /// Writes a key.
     public PutResponse put(String key, String value) {
         return put(Op.put(key, value));
     }
 
+    /// Writes a key.
     public PutResponse put(Key key, Value value) {
         return put(Op.put(key, value));
     }
 
+    /// Writes a key.
     public PutResponse put(Key key, Value value, PutOption option) {
         return put(Op.put(key, value, option));
     }
 
+    /// Writes a key.
     public PutResponse put(Op.Put put) {
         return CallInvoker.await(async.put(put));
     }
 
+    /// Deletes one key.
     public DeleteResponse delete(String key) {
         return delete(Op.delete(key));
     }
 
+    /// Deletes one key.
     public DeleteResponse delete(Key key) {
         return delete(Op.delete(key));
     }
 
+    /// Deletes a key or a range.
     public DeleteResponse delete(KeyRange keys) {
         return delete(Op.delete(keys));
     }
 
+    /// Deletes a key or a range.
     public DeleteResponse delete(KeyRange keys, DeleteOption option) {
         return delete(Op.delete(keys, option));
     }
 
+    /// Deletes a key or a range.
     public DeleteResponse delete(Op.Delete delete) {
         return CallInvoker.await(async.delete(delete));
     }
 
+    /// Executes a transaction atomically.
     public TxnResponse commit(Txn txn) {
         return CallInvoker.await(async.commit(txn));
     }
@@ -97,6 +113,7 @@ public final class KV {
         return compact(revision, CompactOption.DEFAULTS);
     }
 
+    /// Discards all history before `revision`, with the given options.
     public CompactResponse compact(long revision, CompactOption option) {
         return CallInvoker.await(async.compact(revision, option));
     }

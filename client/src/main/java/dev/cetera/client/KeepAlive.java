@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// A handle to a lease that the client is keeping alive.
 public interface KeepAlive extends AutoCloseable {
+    /// Returns the lease ID.
     long leaseId();
 
     /// Returns whether the lease can still be relied on, according to the local clock.

@@ -20,6 +20,7 @@ public final class Key implements Comparable<Key> {
         return new Key(ByteString.copyFromUtf8(text));
     }
 
+    /// Returns a key with a copy of `bytes`.
     public static Key of(byte[] bytes) {
         return new Key(ByteString.copyFrom(bytes));
     }
@@ -29,14 +30,17 @@ public final class Key implements Comparable<Key> {
         return new Key(ByteString.copyFrom(buffer.duplicate()));
     }
 
+    /// Returns this key with `suffix` appended.
     public Key plus(String suffix) {
         return plus(of(suffix));
     }
 
+    /// Returns this key with `suffix` appended.
     public Key plus(Key suffix) {
         return new Key(content.concat(suffix.content));
     }
 
+    /// Returns whether this key starts with `prefix`.
     public boolean startsWith(Key prefix) {
         return content.startsWith(prefix.content);
     }
@@ -64,14 +68,17 @@ public final class Key implements Comparable<Key> {
         return new Key(content.concat(ByteString.copyFrom(new byte[1])));
     }
 
+    /// Returns the length in bytes.
     public int length() {
         return content.size();
     }
 
+    /// Returns whether the length is 0.
     public boolean isEmpty() {
         return content.isEmpty();
     }
 
+    /// Returns a copy of the bytes.
     public byte[] bytes() {
         return content.toByteArray();
     }

@@ -10,6 +10,7 @@ public record KeyRange(Key key, Key end) {
         return new KeyRange(key, Key.EMPTY);
     }
 
+    /// Returns the range that contains only `key`, encoded as UTF-8.
     public static KeyRange of(String key) {
         return of(Key.of(key));
     }
@@ -19,6 +20,7 @@ public record KeyRange(Key key, Key end) {
         return prefix.isEmpty() ? all() : new KeyRange(prefix, prefix.prefixEnd());
     }
 
+    /// Returns the range of keys that start with `prefix`, encoded as UTF-8.
     public static KeyRange prefix(String prefix) {
         return prefix(Key.of(prefix));
     }
@@ -33,10 +35,12 @@ public record KeyRange(Key key, Key end) {
         return new KeyRange(first, end);
     }
 
+    /// Returns the range of all keys.
     public static KeyRange all() {
         return new KeyRange(NO_END, NO_END);
     }
 
+    /// Returns whether the range selects a single key.
     public boolean isSingle() {
         return end.isEmpty();
     }
@@ -46,6 +50,7 @@ public record KeyRange(Key key, Key end) {
         return end.equals(NO_END);
     }
 
+    /// Returns whether `candidate` is in the range.
     public boolean contains(Key candidate) {
         if (isSingle()) {
             return candidate.equals(key);

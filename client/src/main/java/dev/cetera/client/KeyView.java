@@ -65,6 +65,7 @@ public final class KeyView implements AutoCloseable {
         return view;
     }
 
+    /// Returns the cached key-value pair of `key`, if there is one.
     public Optional<KeyValue> get(Key key) {
         lock.lock();
         try {
@@ -84,6 +85,7 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
+    /// Returns the number of keys in the view.
     public int size() {
         lock.lock();
         try {

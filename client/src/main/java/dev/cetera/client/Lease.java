@@ -41,6 +41,7 @@ public final class Lease {
             keys = List.copyOf(keys);
         }
 
+        /// Returns whether the lease no longer exists.
         public boolean expired() {
             return ttl < 0;
         }
@@ -64,10 +65,12 @@ public final class Lease {
         LISTED
     }
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public Lease within(Duration timeout) {
         return new Lease(calls.within(timeout), keepAlives);
     }
@@ -86,18 +89,22 @@ public final class Lease {
         return CallInvoker.await(async().grant(ttl, id));
     }
 
+    /// Revokes a lease, which deletes its attached keys.
     public RevokeResponse revoke(long id) {
         return CallInvoker.await(async().revoke(id));
     }
 
+    /// Returns the remaining TTL of a lease, without its keys.
     public TimeToLiveResponse timeToLive(long id) {
         return timeToLive(id, Keys.LEFT_OUT);
     }
 
+    /// Returns the remaining TTL of a lease, and optionally its attached keys.
     public TimeToLiveResponse timeToLive(long id, Keys keys) {
         return CallInvoker.await(async().timeToLive(id, keys));
     }
 
+    /// Lists all leases.
     public LeasesResponse leases() {
         return CallInvoker.await(async().leases());
     }
@@ -127,10 +134,12 @@ public final class Lease {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [Lease#grant(Duration)].
         public CompletableFuture<GrantResponse> grant(Duration ttl) {
             return grant(ttl, 0);
         }
 
+        /// The asynchronous form of [Lease#grant(Duration, long)].
         public CompletableFuture<GrantResponse> grant(Duration ttl, long id) {
             var request = LeaseGrantRequest.newBuilder()
                     .setTTL(ttl.getSeconds() + (ttl.getNano() > 0 ? 1 : 0))
@@ -146,6 +155,7 @@ public final class Lease {
                             Protos.header(answer.getHeader()), answer.getID(), answer.getTTL(), sentNanos));
         }
 
+        /// The asynchronous form of [Lease#revoke].
         public CompletableFuture<RevokeResponse> revoke(long id) {
             return calls.call(
                     LeaseGrpc.getLeaseRevokeMethod(),
@@ -154,6 +164,7 @@ public final class Lease {
                     answer -> new RevokeResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Lease#timeToLive(long, Keys)].
         public CompletableFuture<TimeToLiveResponse> timeToLive(long id, Keys keys) {
             return calls.call(
                     LeaseGrpc.getLeaseTimeToLiveMethod(),
@@ -170,6 +181,7 @@ public final class Lease {
                             answer.getKeysList().stream().map(Key::new).toList()));
         }
 
+        /// The asynchronous form of [Lease#leases].
         public CompletableFuture<LeasesResponse> leases() {
             return calls.call(
                     LeaseGrpc.getLeaseLeasesMethod(),
@@ -182,6 +194,7 @@ public final class Lease {
                                     .toList()));
         }
 
+        /// The asynchronous form of [Lease#keepAliveOnce].
         public CompletableFuture<KeepAliveResponse> keepAliveOnce(long id) {
             return new KeepAliveOnce(calls, id).start();
         }

@@ -23,10 +23,12 @@ public final class LockService {
     /// The response to a released lock.
     public record UnlockResponse(Header header) {}
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public LockService within(Duration timeout) {
         return new LockService(calls.within(timeout));
     }
@@ -38,6 +40,7 @@ public final class LockService {
         return CallInvoker.await(async().lock(name, lease));
     }
 
+    /// Releases the lock that `key` represents.
     public UnlockResponse unlock(Key key) {
         return CallInvoker.await(async().unlock(key));
     }
@@ -46,6 +49,7 @@ public final class LockService {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [LockService#lock].
         public CompletableFuture<LockResponse> lock(Key name, long lease) {
             return calls.call(
                     LockGrpc.getLockMethod(),

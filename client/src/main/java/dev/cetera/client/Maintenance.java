@@ -76,14 +76,17 @@ public final class Maintenance {
     /// @param hash the unsigned hash of the keys and values up to a revision
     public record HashKvResponse(Header header, int hash, long compactRevision) {}
 
+    /// Returns the asynchronous form of this service.
     public Async async() {
         return new Async();
     }
 
+    /// Returns a view that applies `timeout` to each call.
     public Maintenance within(Duration timeout) {
         return new Maintenance(calls.within(timeout));
     }
 
+    /// Lists the active alarms.
     public AlarmsResponse alarms() {
         return CallInvoker.await(async().alarms());
     }
@@ -98,14 +101,17 @@ public final class Maintenance {
         return CallInvoker.await(async().raise(alarm));
     }
 
+    /// Returns the status of the member at `endpoint`.
     public StatusResponse status(String endpoint) {
         return CallInvoker.await(async().status(endpoint));
     }
 
+    /// Defragments the backend of the member at `endpoint`.
     public DoneResponse defragment(String endpoint) {
         return CallInvoker.await(async().defragment(endpoint));
     }
 
+    /// Returns the hash of the backend of the member at `endpoint`.
     public HashResponse hash(String endpoint) {
         return CallInvoker.await(async().hash(endpoint));
     }
@@ -128,6 +134,7 @@ public final class Maintenance {
         return Snapshot.open(calls);
     }
 
+    /// Streams a snapshot of the member at `endpoint`; see [#snapshot()].
     public Snapshot snapshot(String endpoint) {
         return Snapshot.open(calls.at(endpoint));
     }
@@ -136,10 +143,12 @@ public final class Maintenance {
     public final class Async {
         private Async() {}
 
+        /// The asynchronous form of [Maintenance#alarms].
         public CompletableFuture<AlarmsResponse> alarms() {
             return alarm(AlarmRequest.AlarmAction.GET, new Alarm(0, AlarmKind.NONE), Repeat.ALWAYS);
         }
 
+        /// The asynchronous form of [Maintenance#disarm].
         public CompletableFuture<AlarmsResponse> disarm(Alarm alarm) {
             if (alarm.memberId() != 0 || alarm.kind() != AlarmKind.NONE) {
                 return alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm, Repeat.ALWAYS);
@@ -164,6 +173,7 @@ public final class Maintenance {
             });
         }
 
+        /// The asynchronous form of [Maintenance#raise].
         public CompletableFuture<AlarmsResponse> raise(Alarm alarm) {
             return alarm(AlarmRequest.AlarmAction.ACTIVATE, alarm, Repeat.ALWAYS);
         }
@@ -182,6 +192,7 @@ public final class Maintenance {
             return calls.call(MaintenanceGrpc.getAlarmMethod(), request, repeat, Maintenance::alarms);
         }
 
+        /// The asynchronous form of [Maintenance#status].
         public CompletableFuture<StatusResponse> status(String endpoint) {
             return calls.at(endpoint)
                     .call(
@@ -201,6 +212,7 @@ public final class Maintenance {
                                     answer.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER));
         }
 
+        /// The asynchronous form of [Maintenance#defragment].
         public CompletableFuture<DoneResponse> defragment(String endpoint) {
             return calls.at(endpoint)
                     .call(
@@ -210,6 +222,7 @@ public final class Maintenance {
                             answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
+        /// The asynchronous form of [Maintenance#hash].
         public CompletableFuture<HashResponse> hash(String endpoint) {
             return calls.at(endpoint)
                     .call(
@@ -219,6 +232,7 @@ public final class Maintenance {
                             answer -> new HashResponse(Protos.header(answer.getHeader()), answer.getHash()));
         }
 
+        /// The asynchronous form of [Maintenance#hashKv].
         public CompletableFuture<HashKvResponse> hashKv(String endpoint, long revision) {
             return calls.at(endpoint)
                     .call(
@@ -229,6 +243,7 @@ public final class Maintenance {
                                     Protos.header(answer.getHeader()), answer.getHash(), answer.getCompactRevision()));
         }
 
+        /// The asynchronous form of [Maintenance#moveLeader].
         public CompletableFuture<DoneResponse> moveLeader(String endpoint, long toMember) {
             return calls.at(endpoint)
                     .call(

@@ -6,6 +6,7 @@ package dev.cetera.client;
 /// @param keeps which part of the key's current state is preserved
 /// @param previous whether the response includes the previous key-value pair
 public record PutOption(long lease, Keeps keeps, Previous previous) {
+    /// Replaces the value, attaches no lease, and omits the previous key-value pair.
     public static final PutOption DEFAULTS = new PutOption(0, Keeps.NOTHING, Previous.LEFT_OUT);
 
     /// What a put leaves unchanged. Except with `NOTHING`, the key must exist.
@@ -15,10 +16,12 @@ public record PutOption(long lease, Keeps keeps, Previous previous) {
         LEASE
     }
 
+    /// Returns a copy that attaches the key to a lease.
     public PutOption withLease(long id) {
         return new PutOption(id, keeps, previous);
     }
 
+    /// Returns a copy that includes the previous key-value pair in the response.
     public PutOption withPrevious() {
         return new PutOption(lease, keeps, Previous.RETURNED);
     }

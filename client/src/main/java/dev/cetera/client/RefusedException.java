@@ -26,10 +26,12 @@ public sealed class RefusedException extends EtcdException permits CompactedExce
         this(Code.of(refusal.code().value()), refusal.text());
     }
 
+    /// Returns the known error with this message, if there is one.
     public Optional<Refusal> refusal() {
         return Optional.ofNullable(refusalOf(text()));
     }
 
+    /// Returns whether this exception has the message of `refusal`.
     public boolean is(Refusal refusal) {
         return text().equals(refusal.text());
     }

@@ -16,23 +16,28 @@ import io.grpc.stub.AbstractStub;
 public final class Stubs {
     private Stubs() {}
 
+    /// Creates a KV service over the stub's channel.
     public static KV kv(KVGrpc.KVFutureStub stub, Client client) {
         return KV.over(new RemoteKV(calls(stub, client)));
     }
 
+    /// Creates a Lease service over the stub's channel.
     public static Lease lease(LeaseGrpc.LeaseStub stub, Client client) {
         var calls = calls(stub, client);
         return new Lease(calls, new KeepAliveManager(calls.untimed(), client.listeners()));
     }
 
+    /// Creates a Watch service over the stub's channel.
     public static Watch watch(WatchGrpc.WatchStub stub, Client client) {
         return new Watch(calls(stub, client).untimed(), client.listeners());
     }
 
+    /// Creates a Cluster service over the stub's channel.
     public static Cluster cluster(ClusterGrpc.ClusterFutureStub stub, Client client) {
         return new Cluster(calls(stub, client));
     }
 
+    /// Creates a Maintenance service over the stub's channel.
     public static Maintenance maintenance(MaintenanceGrpc.MaintenanceFutureStub stub, Client client) {
         return new Maintenance(calls(stub, client));
     }

@@ -49,6 +49,7 @@ public record Tls(
                 Scope.ALL);
     }
 
+    /// Returns settings that use the given SSL context.
     public static Tls of(SSLContext context) {
         return new Tls(
                 Optional.of(context),
@@ -60,14 +61,17 @@ public record Tls(
                 Scope.ALL);
     }
 
+    /// Returns settings that trust the CAs in a PEM file.
     public static Tls trusting(Path authorities) {
         return system().withAuthorities(authorities);
     }
 
+    /// Returns a copy that trusts the CAs in a PEM file.
     public Tls withAuthorities(Path file) {
         return new Tls(context, Optional.of(file), certificate, key, serverName, verification, scope);
     }
 
+    /// Returns a copy that presents a client certificate.
     public Tls withCertificate(Path certificateFile, Path keyFile) {
         return new Tls(
                 context,
@@ -79,6 +83,7 @@ public record Tls(
                 scope);
     }
 
+    /// Returns a copy that verifies the members' certificates against `name`.
     public Tls withServerName(String name) {
         return new Tls(context, authorities, certificate, key, Optional.of(name), verification, scope);
     }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 
 /// A value: a byte string, up to the server's limit of 1.5 MiB. Immutable; factory methods copy their input.
 public final class Value {
+    /// The empty value.
     public static final Value EMPTY = new Value(ByteString.EMPTY);
 
     private final ByteString content;
@@ -19,6 +20,7 @@ public final class Value {
         return new Value(ByteString.copyFromUtf8(text));
     }
 
+    /// Returns a value with a copy of `bytes`.
     public static Value of(byte[] bytes) {
         return new Value(ByteString.copyFrom(bytes));
     }
@@ -28,14 +30,17 @@ public final class Value {
         return new Value(ByteString.copyFrom(buffer.duplicate()));
     }
 
+    /// Returns the length in bytes.
     public int length() {
         return content.size();
     }
 
+    /// Returns whether the length is 0.
     public boolean isEmpty() {
         return content.isEmpty();
     }
 
+    /// Returns a copy of the bytes.
     public byte[] bytes() {
         return content.toByteArray();
     }

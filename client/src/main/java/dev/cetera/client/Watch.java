@@ -60,6 +60,7 @@ public final class Watch {
         return new WatchIterator(signal -> started(new Watcher(hub(option), keys, option, signal)));
     }
 
+    /// Watches one key with the default options; see [#open(KeyRange, WatchOption)].
     public WatchIterator open(String key) {
         return open(KeyRange.of(key), WatchOption.DEFAULTS);
     }

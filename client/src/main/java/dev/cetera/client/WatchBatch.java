@@ -9,6 +9,7 @@ public record WatchBatch(Header header, List<WatchEvent> events) {
         events = List.copyOf(events);
     }
 
+    /// Returns whether this batch is a progress notification, which has no events.
     public boolean isProgress() {
         return events.isEmpty();
     }

@@ -13,6 +13,7 @@ public record WatchEvent(Kind kind, KeyValue kv, Optional<KeyValue> previous) {
         DELETE
     }
 
+    /// Returns whether this event is a put.
     public boolean isPut() {
         return kind == Kind.PUT;
     }
@@ -22,6 +23,7 @@ public record WatchEvent(Kind kind, KeyValue kv, Optional<KeyValue> previous) {
         return kind == Kind.PUT && kv.createRevision() == kv.modRevision();
     }
 
+    /// Returns the key that changed.
     public Key key() {
         return kv.key();
     }

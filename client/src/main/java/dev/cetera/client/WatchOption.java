@@ -10,6 +10,8 @@ package dev.cetera.client;
 /// @param leader whether the watch fails over to another member when its member loses the leader
 public record WatchOption(
         long startRevision, Events events, Previous previous, Progress progress, Fragments fragments, Leader leader) {
+    /// All future events, without previous values or progress notifications. Fragments are allowed, and no leader is
+    /// required.
     public static final WatchOption DEFAULTS =
             new WatchOption(0, Events.ALL, Previous.LEFT_OUT, Progress.SILENT, Fragments.ALLOWED, Leader.NOT_REQUIRED);
 
@@ -38,26 +40,32 @@ public record WatchOption(
         REQUIRED
     }
 
+    /// Returns a copy that starts at `revision`, inclusive.
     public WatchOption withStartRevision(long revision) {
         return new WatchOption(revision, events, previous, progress, fragments, leader);
     }
 
+    /// Returns a copy that delivers only the given event types.
     public WatchOption withOnly(Events kinds) {
         return new WatchOption(startRevision, kinds, previous, progress, fragments, leader);
     }
 
+    /// Returns a copy whose events include the previous key-value pair.
     public WatchOption withPrevious() {
         return new WatchOption(startRevision, events, Previous.RETURNED, progress, fragments, leader);
     }
 
+    /// Returns a copy that delivers progress notifications.
     public WatchOption withProgress() {
         return new WatchOption(startRevision, events, previous, Progress.TOLD, fragments, leader);
     }
 
+    /// Returns a copy that forbids the member to fragment batches.
     public WatchOption withoutFragments() {
         return new WatchOption(startRevision, events, previous, progress, Fragments.FORBIDDEN, leader);
     }
 
+    /// Returns a copy that fails over to another member when its member loses the leader.
     public WatchOption requiringLeader() {
         return new WatchOption(startRevision, events, previous, progress, fragments, Leader.REQUIRED);
     }

@@ -14,6 +14,7 @@ public final class Barrier {
     private final Client client;
     private final Key key;
 
+    /// Creates a handle to the barrier whose key is `name`.
     public Barrier(Client client, String name) {
         this.client = client;
         this.key = Key.of(name);

@@ -19,11 +19,13 @@ public final class DistributedQueue {
     private final Client client;
     private final Key prefix;
 
+    /// Creates a handle to the queue under the prefix `name/`.
     public DistributedQueue(Client client, String name) {
         this.client = client;
         this.prefix = Key.of(name).plus("/");
     }
 
+    /// Appends a value to the queue.
     public void enqueue(Value value) {
         var key = prefix.plus(UUID.randomUUID().toString());
         client.kv().commit(Txn.when(Compare.missing(key)).then(Op.put(key, value)));

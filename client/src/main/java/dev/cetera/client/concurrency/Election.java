@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Election {
     private final Key queue;
 
+    /// Creates a handle to the election under the prefix `name/`.
     public Election(String name) {
         this.queue = Key.of(name).plus("/");
     }
@@ -102,6 +103,7 @@ public final class Election {
             this.written = waiter.number();
         }
 
+        /// Returns the leader's key.
         public Key key() {
             return waiter.key();
         }

@@ -25,10 +25,12 @@ public final class Mutex {
     private final Session session;
     private final Key queue;
 
+    /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, String name) {
         this(session, Key.of(name));
     }
 
+    /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, Key name) {
         this.session = session;
         this.queue = name.plus("/");

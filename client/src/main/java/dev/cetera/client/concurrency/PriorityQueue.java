@@ -19,6 +19,7 @@ public final class PriorityQueue {
     private final Client client;
     private final Key prefix;
 
+    /// Creates a handle to the queue under the prefix `name/`.
     public PriorityQueue(Client client, String name) {
         this.client = client;
         this.prefix = Key.of(name).plus("/");

@@ -10,6 +10,7 @@ public final class ReadWriteMutex {
     private final Session session;
     private final Key queue;
 
+    /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public ReadWriteMutex(Session session, String name) {
         this.session = session;
         this.queue = Key.of(name).plus("/");

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Locks and elections use additional leases, one for each concurrent acquisition. These share the session's TTL and
 /// lifetime: losing any of them loses the session.
 public final class Session implements AutoCloseable {
+    /// The default TTL, 60 seconds.
     public static final Duration DEFAULT_TTL = Duration.ofSeconds(60);
 
     private final Client client;
@@ -34,6 +35,7 @@ public final class Session implements AutoCloseable {
         var unused = lease.lost().thenAccept(this::lose);
     }
 
+    /// Grants a lease with [#DEFAULT_TTL] and keeps it alive.
     public static Session open(Client client) {
         return open(client, DEFAULT_TTL);
     }
@@ -58,10 +60,12 @@ public final class Session implements AutoCloseable {
         return ttl.isNegative() || ttl.isZero() ? DEFAULT_TTL : ttl;
     }
 
+    /// Returns the client that this session uses.
     public Client client() {
         return client;
     }
 
+    /// Returns the ID of the session's lease, for attaching keys.
     public long leaseId() {
         return lease.leaseId();
     }

@@ -86,6 +86,7 @@ public final class Stm {
         return read(Key.of(key)).map(Value::string).orElse("");
     }
 
+    /// Returns the value of `key`, reflecting this transaction's buffered writes, or empty if it does not exist.
     public Optional<Value> read(Key key) {
         var written = writes.get(key);
         return written != null ? written : keyValue(key).map(KeyValue::value);
@@ -96,14 +97,17 @@ public final class Stm {
         return keyValue(key).map(KeyValue::modRevision).orElse(0L);
     }
 
+    /// Buffers a put until the commit.
     public void put(String key, String value) {
         put(Key.of(key), Value.of(value));
     }
 
+    /// Buffers a put until the commit.
     public void put(Key key, Value value) {
         writes.put(key, Optional.of(value));
     }
 
+    /// Buffers a delete until the commit.
     public void delete(Key key) {
         writes.put(key, Optional.empty());
     }

@@ -19,10 +19,12 @@ public record LeasingOption(Duration ttl, int mostKeys) {
         }
     }
 
+    /// Returns a copy with the given lease TTL.
     public LeasingOption withTtl(Duration newTtl) {
         return new LeasingOption(newTtl, mostKeys);
     }
 
+    /// Returns a copy with the given maximum number of owned keys.
     public LeasingOption withMostKeys(int most) {
         return new LeasingOption(ttl, most);
     }

@@ -34,6 +34,7 @@ public final class Mirror {
         return new Mirror(client, keys, revision);
     }
 
+    /// Returns the revision of the base listing.
     public long revision() {
         return revision;
     }

@@ -18,10 +18,12 @@ import dev.cetera.client.Watching;
 public final class Namespace {
     private final Key prefix;
 
+    /// Creates the namespace under `prefix`, which must not be empty.
     public Namespace(String prefix) {
         this(Key.of(prefix));
     }
 
+    /// Creates the namespace under `prefix`, which must not be empty.
     public Namespace(Key prefix) {
         if (prefix.isEmpty()) {
             throw new IllegalArgumentException("namespace prefix must not be empty");
@@ -29,6 +31,7 @@ public final class Namespace {
         this.prefix = prefix;
     }
 
+    /// Returns a view of `all` that is confined to this namespace.
     public KV kv(KV all) {
         return KV.over(new NamespaceKV(all.async(), this));
     }

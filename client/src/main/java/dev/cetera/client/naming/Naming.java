@@ -12,6 +12,7 @@ import java.util.List;
 public final class Naming {
     private final KV kv;
 
+    /// Creates a registry that stores its addresses in `kv`.
     public Naming(KV kv) {
         this.kv = kv;
     }
@@ -24,10 +25,12 @@ public final class Naming {
         kv.put(prefix(service).plus(address), Value.of(value), option);
     }
 
+    /// Removes an address of a service.
     public void unregister(String service, String address) {
         kv.delete(prefix(service).plus(address));
     }
 
+    /// Lists the registered addresses of a service.
     public List<String> addresses(String service) {
         var prefix = prefix(service);
         return kv.get(KeyRange.prefix(prefix)).kvs().stream()
