@@ -43,7 +43,8 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return transport.call(method, request, repeat, settings, answer, EtcdException::from);
     }
 
-    <Q, A, R> CompletableFuture<R> timed(MethodDescriptor<Q, A> method, Q request, Repeat repeat, TimedResponseMapper<A, R> answer) {
+    <Q, A, R> CompletableFuture<R> timed(
+            MethodDescriptor<Q, A> method, Q request, Repeat repeat, TimedResponseMapper<A, R> answer) {
         return transport.timed(method, request, repeat, settings, answer, EtcdException::from);
     }
 

@@ -175,8 +175,8 @@ public final class KeyView implements AutoCloseable {
                 page -> {
                     var all = before.content;
                     page.kvs().forEach(each -> all.put(each.key(), each));
-                    var now =
-                            new Listing(all, before.revision == 0 ? page.header().revision() : before.revision);
+                    var now = new Listing(
+                            all, before.revision == 0 ? page.header().revision() : before.revision);
                     if (page.more() && !page.kvs().isEmpty()) {
                         list(new KeyRange(all.lastKey().next(), keys.end()), now, result);
                     } else {

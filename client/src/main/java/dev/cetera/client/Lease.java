@@ -25,7 +25,8 @@ public final class Lease {
     /// The response to a lease grant.
     ///
     /// @param ttl the granted TTL in seconds, which may exceed the requested one
-    /// @param askedNanos [System#nanoTime] before the request was sent; the lease lives for at least `ttl` from then
+    /// @param askedNanos [System#nanoTime] before the request was sent; the lease lives for at least `ttl` from
+    ///     then
     public record GrantResponse(Header header, long id, long ttl, long askedNanos) {}
 
     /// The response to a revocation: the lease and its keys have been deleted.

@@ -7,8 +7,8 @@ public interface LeaseListener {
     default void onRenewed(Lease.KeepAliveResponse renewal) {}
 
     /// Called when the lease is gone or must be presumed gone. By the local clock, and with a safety margin, this
-    /// happens before the cluster can give anything that the lease held to another client. It is called once and is the
-    /// last callback. A busy application executor delays it, but does not delay [KeepAlive#lost] or
+    /// happens before the cluster can give anything that the lease held to another client. It is called once and is
+    /// the last callback. A busy application executor delays it, but does not delay [KeepAlive#lost] or
     /// [KeepAlive#isAlive].
     void onLost(EtcdException why);
 }

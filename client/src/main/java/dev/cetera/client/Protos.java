@@ -189,7 +189,8 @@ final class Protos {
             case RESPONSE_PUT -> putDone(op.getResponsePut());
             case RESPONSE_DELETE_RANGE -> deleted(op.getResponseDeleteRange());
             case RESPONSE_TXN -> committed(op.getResponseTxn());
-            case RESPONSE_NOT_SET -> throw new IllegalArgumentException("txn response contains an empty operation response");
+            case RESPONSE_NOT_SET ->
+                throw new IllegalArgumentException("txn response contains an empty operation response");
         };
     }
 }

@@ -156,8 +156,8 @@ public final class Snapshot extends InputStream {
                 return;
             }
             var why = EtcdException.from(failure);
-            boolean mayPass =
-                    why.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
+            boolean mayPass = why.code() == Code.UNAVAILABLE
+                    || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
             if (mayPass && !begun && attempts < MAX_ATTEMPTS && !canceled) {
                 ask(gone);
             } else {

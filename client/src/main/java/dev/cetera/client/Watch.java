@@ -89,7 +89,8 @@ public final class Watch {
     private WatchMultiplexer hub(WatchOption option) {
         var hub = hubs.computeIfAbsent(
                 option.leader(),
-                leader -> new WatchMultiplexer(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
+                leader ->
+                        new WatchMultiplexer(leader == WatchOption.Leader.REQUIRED ? calls.requiringLeader() : calls));
         if (closed) {
             hub.close();
         }

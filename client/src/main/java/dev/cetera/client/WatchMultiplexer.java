@@ -176,7 +176,8 @@ final class WatchMultiplexer {
         var header = Protos.header(answer.getHeader());
         boolean full;
         if (answer.getEventsCount() > 0 || answer.getFragment()) {
-            var events = answer.getEventsList().stream().map(WatchMultiplexer::event).toList();
+            var events =
+                    answer.getEventsList().stream().map(WatchMultiplexer::event).toList();
             full = watcher.take(header, events, answer.getSerializedSize(), answer.getFragment());
         } else {
             full = watcher.progress(header);

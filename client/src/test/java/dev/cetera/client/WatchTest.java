@@ -92,8 +92,8 @@ class WatchTest {
         evidence.closing(channel::shutdownNow);
         var noMemory = new AtomicBoolean(true);
         var told = new Semaphore(0);
-        var watcher =
-                new Watcher(new WatchMultiplexer(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
+        var watcher = new Watcher(
+                new WatchMultiplexer(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
                     if (noMemory.compareAndSet(true, false)) {
                         throw new OutOfMemoryError("as the test wants it");
                     }

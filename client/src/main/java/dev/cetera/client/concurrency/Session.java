@@ -42,8 +42,8 @@ public final class Session implements AutoCloseable {
 
     /// Grants a lease and keeps it alive.
     ///
-    /// @param ttl how long other clients wait after this process dies; [#DEFAULT_TTL] if zero or negative, as in etcd's
-    ///     Go client
+    /// @param ttl how long other clients wait after this process dies; [#DEFAULT_TTL] if zero or negative, as in
+    ///     etcd's Go client
     public static Session open(Client client, Duration ttl) {
         var lasting = orDefault(ttl);
         return new Session(client, lasting, client.lease().hold(lasting, why -> {}));

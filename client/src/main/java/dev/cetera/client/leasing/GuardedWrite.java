@@ -50,7 +50,8 @@ final class GuardedWrite<T extends OpResponse> {
     private long listed;
 
     /// @param answer what the caller gets of a transaction whose first response is that to `op`
-    GuardedWrite(Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> answer) {
+    GuardedWrite(
+            Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> answer) {
         this.leasing = leasing;
         this.all = all;
         this.limit = OperationDeadline.of(limitNanos);
@@ -147,7 +148,8 @@ final class GuardedWrite<T extends OpResponse> {
         if (kv == null) {
             return CacheEvaluator.State.ABSENT;
         }
-        return new CacheEvaluator.State(valueIsKnown() && op instanceof Op.Put put ? CacheEvaluator.with(kv, put.value()) : kv);
+        return new CacheEvaluator.State(
+                valueIsKnown() && op instanceof Op.Put put ? CacheEvaluator.with(kv, put.value()) : kv);
     }
 
     // ---- when it isn't done ----

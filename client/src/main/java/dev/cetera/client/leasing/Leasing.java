@@ -54,8 +54,8 @@ public final class Leasing implements AutoCloseable {
     /// Grants a lease and blocks until a member has created the watch on the leasing keys.
     ///
     /// @param prefix the prefix of all leasing keys, which no other key may have; not empty
-    /// @throws dev.cetera.client.EtcdException if the cluster rejects either request, or does not respond within the
-    ///     lease's TTL
+    /// @throws dev.cetera.client.EtcdException if the cluster rejects either request, or does not respond within
+    ///     the lease's TTL
     public static Leasing open(Client client, Key prefix, LeasingOption option) {
         var names = new Namespace(prefix);
         var leasing = new Leasing(client, names, option, await(LeasingSession.begin(client, names, option)));
@@ -79,7 +79,8 @@ public final class Leasing implements AutoCloseable {
     /// leasing keys, fails with an [IllegalArgumentException].
     public KV kv() {
         var timeout = client.config().timeout();
-        return KV.over(new LeasingKV(this, client.kv().async(), timeout.isZero() ? OperationDeadline.NONE : timeout.toNanos()));
+        return KV.over(new LeasingKV(
+                this, client.kv().async(), timeout.isZero() ? OperationDeadline.NONE : timeout.toNanos()));
     }
 
     /// Returns the number of keys that this client currently owns.

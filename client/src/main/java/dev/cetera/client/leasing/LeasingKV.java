@@ -41,7 +41,9 @@ record LeasingKV(Leasing leasing, AsyncKV all, long limitNanos) implements Async
         boolean wanted = CacheEvaluator.isOfOneKey(get)
                 && get.option().consistency() == Consistency.LINEARIZABLE
                 && mayBeOwned(get.keys().key());
-        return wanted && session.cache().mayAcquire(get.keys().key()) ? acquire(session, get) : asked(all, session, get);
+        return wanted && session.cache().mayAcquire(get.keys().key())
+                ? acquire(session, get)
+                : asked(all, session, get);
     }
 
     private static CompletableFuture<GetResponse> asked(AsyncKV members, LeasingSession session, Op.Get get) {

@@ -63,6 +63,7 @@ public final class NamedServices extends NameResolverProvider {
             throw new IllegalArgumentException("target " + target + " has no service name; expected etcd:///service");
         }
         var offload = args.getOffloadExecutor();
-        return new ServiceNameResolver(client, path.substring(1), offload == null ? ForkJoinPool.commonPool() : offload);
+        return new ServiceNameResolver(
+                client, path.substring(1), offload == null ? ForkJoinPool.commonPool() : offload);
     }
 }

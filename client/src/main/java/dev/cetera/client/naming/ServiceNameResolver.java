@@ -187,7 +187,9 @@ final class ServiceNameResolver extends NameResolver {
                 int port = Integer.parseInt(text.substring(colon + 1));
                 all.add(new EquivalentAddressGroup(new InetSocketAddress(host, port)));
             } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
-                LOG.log(System.Logger.Level.WARNING, "ignoring an address of service " + service + " that is not host:port: " + text);
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "ignoring an address of service " + service + " that is not host:port: " + text);
             }
         }
         return all;

@@ -52,7 +52,11 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
     /// What the user wants sent along can't be had; the next time it may be.
     static CallFailure withoutMetadata(Throwable why) {
         return new CallFailure(
-                Status.UNAVAILABLE.withDescription("cannot build request metadata: " + why).withCause(why), Origin.REMOTE, false);
+                Status.UNAVAILABLE
+                        .withDescription("cannot build request metadata: " + why)
+                        .withCause(why),
+                Origin.REMOTE,
+                false);
     }
 
     /// gRPC, or an interceptor on the user's own channel, threw this instead of taking the call.

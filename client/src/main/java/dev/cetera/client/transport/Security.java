@@ -50,7 +50,8 @@ public final class Security {
                                 List.of(certificate, key), () -> identity(Pem.certificates(certificate), Pem.key(key))))
                     };
             var files = authorities == null ? List.<Path>of() : List.of(authorities);
-            var trust = new ServerTrustManager(checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)));
+            var trust = new ServerTrustManager(
+                    checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)));
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {

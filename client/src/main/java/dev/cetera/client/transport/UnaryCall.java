@@ -178,7 +178,9 @@ final class UnaryCall<Q, A> {
         if (status.isOk()) {
             if (answer == null) {
                 fail(new CallFailure(
-                        Status.INTERNAL.withDescription("unary call completed without a response message"), CallFailure.Origin.REMOTE, true));
+                        Status.INTERNAL.withDescription("unary call completed without a response message"),
+                        CallFailure.Origin.REMOTE,
+                        true));
             } else if (finished.compareAndSet(false, true)) {
                 finish(asked, Status.Code.OK);
                 reply.answered(answer, sentNanos);
