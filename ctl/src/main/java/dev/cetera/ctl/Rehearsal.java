@@ -1,6 +1,6 @@
 package dev.cetera.ctl;
 
-import dev.cetera.ctl.command.Terminal;
+import dev.cetera.ctl.session.Terminal;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

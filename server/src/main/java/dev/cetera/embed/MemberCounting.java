@@ -7,10 +7,10 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
-import dev.cetera.node.Member;
-import dev.cetera.node.MemberConfig;
-import dev.cetera.node.Meters;
-import dev.cetera.rpc.WatchLoop;
+import dev.cetera.node.runtime.Member;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.Meters;
+import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

@@ -2,10 +2,10 @@ package dev.cetera.embed;
 
 import dev.cetera.config.Config;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.node.Inbound;
-import dev.cetera.node.Link;
 import dev.cetera.node.Node;
-import dev.cetera.node.Peers;
+import dev.cetera.node.spi.Inbound;
+import dev.cetera.node.spi.Link;
+import dev.cetera.node.spi.Peers;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.cetera.embed;
 
 import dev.cetera.metrics.PeerMetrics;
-import dev.cetera.peer.PeerMeters;
+import dev.cetera.peer.rafthttp.PeerMeters;
 
 /// The traffic between members, on the metrics. Shared.
 record PeerCounting(PeerMetrics metrics) implements PeerMeters {

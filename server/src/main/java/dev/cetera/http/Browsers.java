@@ -2,6 +2,7 @@ package dev.cetera.http;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.config.Config.Web;
+import dev.cetera.net.Encryption;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;

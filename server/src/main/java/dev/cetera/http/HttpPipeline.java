@@ -2,6 +2,10 @@ package dev.cetera.http;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.logs.Log;
+import dev.cetera.net.ConnectionLimit;
+import dev.cetera.net.Connections;
+import dev.cetera.net.Deadline;
+import dev.cetera.net.Encryption;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
@@ -42,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// HTTP/1.1 for one connection, everything about it bounded: the request line, the headers, the body, the
 /// requests that wait behind one, and the time to send one. What handlers in front of the pages take for
 /// themselves is bounded by them, but for its line and headers.
-final class HttpPipeline {
+public final class HttpPipeline {
     private static final Log LOG = Log.of("embed");
     private static final int MAX_LINE = 4096;
     private static final int MAX_HEADERS = 16 * 1024;
@@ -66,7 +70,7 @@ final class HttpPipeline {
     /// @param front          between the codec and the pages
     /// @param deadlineMillis for the head of the first request, from the connection's start, and again for the body
     ///                       of one that is for the pages; behind an answer the next head has several times as long
-    static List<ChannelHandler> handlers(
+    public static List<ChannelHandler> handlers(
             Supplier<@Nullable Pages> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
         handlers.add(new HttpServerCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK));
@@ -76,7 +80,7 @@ final class HttpPipeline {
     }
 
     /// Those that have to do with HTTP's objects alone, for connections or streams that are decoded otherwise.
-    static List<ChannelHandler> behindTheCodec(
+    public static List<ChannelHandler> behindTheCodec(
             Supplier<@Nullable Pages> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
         handlers.add(new CleanPaths());

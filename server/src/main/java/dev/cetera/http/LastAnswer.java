@@ -11,14 +11,14 @@ import io.netty.handler.codec.http.HttpResponse;
 
 /// Ends an HTTP/1.1 connection that is to end with its last answer, so that nobody who waits for one is cut off,
 /// and nobody goes on asking. Stands right behind the codec. Confined to the event loop.
-final class LastAnswer extends ChannelDuplexHandler {
+public final class LastAnswer extends ChannelDuplexHandler {
     private static final Object LEAVE = new Object();
 
     private int unanswered;
     private boolean leaving;
 
     /// Closes a connection as soon as nothing is under way on it. From any thread.
-    static void leave(Channel connection) {
+    public static void leave(Channel connection) {
         connection.pipeline().fireUserEventTriggered(LEAVE);
     }
 

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /// The plain HTTP pages of one port, by path. Immutable.
 public final class Pages {
-    static final Reply NOT_FOUND = Reply.error(404, "404 page not found");
+    public static final Reply NOT_FOUND = Reply.error(404, "404 page not found");
 
     /// Serves one path.
     @FunctionalInterface
-    interface Page {
+    public interface Page {
         /// Returns at once; the reply may come later and from any thread, but exactly once.
         void serve(Request request, Consumer<Reply> reply);
     }
@@ -25,13 +25,13 @@ public final class Pages {
     }
 
     /// Returns a router with these routes and the given ones.
-    Pages with(Map<String, Page> more) {
+    public Pages with(Map<String, Page> more) {
         var all = new HashMap<>(pages);
         all.putAll(more);
         return new Pages(all);
     }
 
-    void serve(Request request, Consumer<Reply> reply) {
+    public void serve(Request request, Consumer<Reply> reply) {
         if (request.path().startsWith("//")) {
             reply.accept(moved(request)); // as CleanPaths has it
             return;

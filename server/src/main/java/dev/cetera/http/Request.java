@@ -9,9 +9,9 @@ import java.util.List;
 ///
 /// @param path  without the query
 /// @param query without the question mark; may be empty
-record Request(String method, String path, String query, HttpHeaders headers, ByteString body) {
+public record Request(String method, String path, String query, HttpHeaders headers, ByteString body) {
     /// All that the query says for a name. One that can't be read says nothing.
-    List<String> parameters(String name) {
+    public List<String> parameters(String name) {
         try {
             return new QueryStringDecoder(query, false).parameters().getOrDefault(name, List.of());
         } catch (IllegalArgumentException unreadable) {

@@ -6,8 +6,8 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import java.util.List;
 
-/// What other members ask of this one: the answering side of [Peers], as far as [Node] has no use for it
-/// itself. All of it is answered from here, nothing is passed on to a third member.
+/// What other members ask of this one: the answering side of [dev.cetera.node.spi.Peers], as far as [Node] has no use
+/// for it itself. All of it is answered from here, nothing is passed on to a third member.
 ///
 /// Shared: any thread may call any method; none blocks, each answers exactly once and within a bounded time.
 public interface Inquiries {

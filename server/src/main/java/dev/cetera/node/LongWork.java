@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 public final class LongWork {
     /// Work on files.
     @FunctionalInterface
-    interface Job {
+    public interface Job {
         void run() throws IOException;
     }
 
@@ -28,7 +28,7 @@ public final class LongWork {
     }
 
     /// Where the executor lets it run.
-    void later(Answer<?> answer, Job job) {
+    public void later(Answer<?> answer, Job job) {
         try {
             executor.execute(() -> now(answer, job));
         } catch (RejectedExecutionException _) {
@@ -39,7 +39,7 @@ public final class LongWork {
     /// On the caller's thread. A file that can't be read any more ends the member: what it would answer next
     /// might be wrong. So does a bug. The answer may have been given by then; that is up to the client's call
     /// to see.
-    void now(Answer<?> answer, Job job) {
+    public void now(Answer<?> answer, Job job) {
         if (closed) {
             answer.refused(Refusal.STOPPED);
             return;

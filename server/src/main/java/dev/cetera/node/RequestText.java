@@ -30,7 +30,7 @@ public final class RequestText {
                 });
     }
 
-    static String of(InternalRaftRequest request) {
+    public static String of(InternalRaftRequest request) {
         var head = "header:<ID:" + Long.toUnsignedString(request.getHeader().getID()) + " > ";
         if (request.hasPut()) {
             return head + "put:<" + of(request.getPut()) + ">";
@@ -63,7 +63,7 @@ public final class RequestText {
                 + (put.getLease() == 0 ? "" : "lease:" + put.getLease() + " ");
     }
 
-    static String of(RangeRequest range) {
+    public static String of(RangeRequest range) {
         return text("key", range.getKey())
                 + text("range_end", range.getRangeEnd())
                 + (range.getLimit() == 0 ? "" : "limit:" + range.getLimit() + " ")
@@ -74,7 +74,7 @@ public final class RequestText {
         return text("key", delete.getKey()) + text("range_end", delete.getRangeEnd());
     }
 
-    static String of(TxnRequest txn) {
+    public static String of(TxnRequest txn) {
         var text = new StringBuilder();
         for (var compare : txn.getCompareList()) {
             text.append("compare:<target:")
@@ -115,7 +115,7 @@ public final class RequestText {
     }
 
     /// No more of it than anybody reads.
-    static String cut(String text) {
+    public static String cut(String text) {
         return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "...";
     }
 }

@@ -6,17 +6,17 @@ import java.util.List;
 /// The metadata of a call that the services look at; whoever brings them a call may leave out all other.
 public final class Heeded {
     /// `true` from a client that wants no answer of a member that knows no leader.
-    static final Metadata.Key<String> HAS_LEADER = key("hasleader");
+    public static final Metadata.Key<String> HAS_LEADER = key("hasleader");
 
-    static final Metadata.Key<String> CLIENT_VERSION = key("client-api-version");
+    public static final Metadata.Key<String> CLIENT_VERSION = key("client-api-version");
 
-    static final Metadata.Key<String> TOKEN = key("token");
+    public static final Metadata.Key<String> TOKEN = key("token");
 
     /// A token by another name.
-    static final Metadata.Key<String> AUTHORIZATION = key("authorization");
+    public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
 
     /// A gateway's mark: what comes with it is known by the gateway's certificate, which is nobody's.
-    static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
+    public static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
     public static final List<Metadata.Key<String>> ALL =
             List.of(HAS_LEADER, CLIENT_VERSION, TOKEN, AUTHORIZATION, GATEWAY);

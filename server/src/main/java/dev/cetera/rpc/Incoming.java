@@ -14,9 +14,9 @@ import java.io.InputStream;
 
 /// Messages as they arrive: the services parse them themselves, because only then can an oversized or
 /// malformed one be refused in etcd's words.
-final class Incoming {
+public final class Incoming {
     /// Hands the bytes through; they are read before the call that brought them returns.
-    static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {
+    public static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream value) {
             return value;
@@ -33,7 +33,7 @@ final class Incoming {
     /// Reads one message and parses it.
     ///
     /// @param limit largest size in bytes
-    static <T extends Message> T parse(InputStream in, Parser<T> parser, int limit) throws StatusException {
+    public static <T extends Message> T parse(InputStream in, Parser<T> parser, int limit) throws StatusException {
         return parse(read(in, limit), parser);
     }
 
@@ -42,7 +42,7 @@ final class Incoming {
     /// protobuf for Java, makes an entry that no member can read.
     ///
     /// @param bytes not changed afterwards
-    static <T extends Message> T parse(byte[] bytes, Parser<T> parser) throws StatusException {
+    public static <T extends Message> T parse(byte[] bytes, Parser<T> parser) throws StatusException {
         try {
             var coded = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
             coded.enableAliasing(true);
@@ -56,14 +56,14 @@ final class Incoming {
     }
 
     /// Of bytes that are no message.
-    static Status malformed(Throwable why) {
+    public static Status malformed(Throwable why) {
         return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + why.getMessage());
     }
 
     /// All bytes of a message.
     ///
     /// @param limit largest size
-    static byte[] read(InputStream in, int limit) throws StatusException {
+    public static byte[] read(InputStream in, int limit) throws StatusException {
         try {
             int size = in.available(); // gRPC has all of it, and none is compressed
             if (size > limit) {

@@ -54,7 +54,7 @@ public interface Outlet {
     void send(int stream, int size, Source source);
 
     /// Runs what gives gRPC a short answer: at once, or on the event loop, with what else the caller's
-    /// [dev.cetera.node.Round] has for clients.
+    /// [dev.cetera.loop.Round] has for clients.
     default void together(Runnable answer) {
         answer.run();
     }

@@ -3,8 +3,8 @@ package dev.cetera.embed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
-import dev.cetera.http.Transport;
-import dev.cetera.node.LogLines;
+import dev.cetera.logs.LogLines;
+import dev.cetera.net.Transport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

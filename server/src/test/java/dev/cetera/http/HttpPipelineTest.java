@@ -3,6 +3,7 @@ package dev.cetera.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.Web;
+import dev.cetera.listener.DualPort;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;

@@ -18,16 +18,16 @@ public final class Numbers implements LongAnswer {
     private int next;
     public final AtomicLong given = new AtomicLong();
     public final CompletableFuture<Void> closed = new CompletableFuture<>();
-    volatile boolean broken;
+    public volatile boolean broken;
     /// Where pieces are handed over.
-    volatile Executor handing = Runnable::run;
+    public volatile Executor handing = Runnable::run;
 
     public Numbers(int number, int valueBytes) {
         this.number = number;
         this.valueBytes = valueBytes;
     }
 
-    KeyValue at(int i) {
+    public KeyValue at(int i) {
         return KeyValue.put(
                 String.format("k%07d", i).getBytes(StandardCharsets.US_ASCII), 2, 2, 1, new byte[valueBytes], 0);
     }

@@ -16,34 +16,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// A call whose client takes something only when it is told to.
-final class FakeCall<A> extends ServerCall<InputStream, A> {
+public final class FakeCall<A> extends ServerCall<InputStream, A> {
     /// Messages that the service has asked for.
-    final AtomicInteger requested = new AtomicInteger();
+    public final AtomicInteger requested = new AtomicInteger();
 
     /// What the service has answered.
-    final List<A> sent = new CopyOnWriteArrayList<>();
+    public final List<A> sent = new CopyOnWriteArrayList<>();
 
-    volatile boolean ready;
+    public volatile boolean ready;
     private final CompletableFuture<Status> end = new CompletableFuture<>();
     private final Attributes attributes;
 
-    FakeCall(Attributes attributes) {
+    public FakeCall(Attributes attributes) {
         this.attributes = attributes;
     }
 
-    FakeCall() {
+    public FakeCall() {
         this(Attributes.EMPTY);
     }
 
     /// Begins the call and brings a message.
-    ServerCall.Listener<InputStream> ask(ServerCallHandler<InputStream, A> handler, MessageLite request) {
+    public ServerCall.Listener<InputStream> ask(ServerCallHandler<InputStream, A> handler, MessageLite request) {
         var listener = handler.startCall(this, new Metadata());
         listener.onMessage(new ByteArrayInputStream(request.toByteArray()));
         return listener;
     }
 
     /// How it ended.
-    Status.Code code() throws Exception {
+    public Status.Code code() throws Exception {
         return end.get(10, TimeUnit.SECONDS).getCode();
     }
 

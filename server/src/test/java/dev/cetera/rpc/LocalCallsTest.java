@@ -23,6 +23,7 @@ import dev.cetera.api.v3lockpb.LockGrpc;
 import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.service.Services;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

@@ -2,7 +2,7 @@ package dev.cetera.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.LogLines;
+import dev.cetera.logs.LogLines;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,25 @@
 package dev.cetera.ctl.command;
 
+import dev.cetera.ctl.command.auth.AuthCommands;
+import dev.cetera.ctl.command.auth.RoleCommands;
+import dev.cetera.ctl.command.auth.UserCommands;
+import dev.cetera.ctl.command.cluster.CheckCommands;
+import dev.cetera.ctl.command.cluster.EndpointCommands;
+import dev.cetera.ctl.command.cluster.MaintenanceCommands;
+import dev.cetera.ctl.command.cluster.MemberCommands;
+import dev.cetera.ctl.command.concurrency.ElectCommand;
+import dev.cetera.ctl.command.concurrency.LockCommand;
+import dev.cetera.ctl.command.kv.KeyCommands;
+import dev.cetera.ctl.command.kv.LeaseCommands;
+import dev.cetera.ctl.command.kv.MirrorCommand;
+import dev.cetera.ctl.command.kv.TxnCommand;
+import dev.cetera.ctl.command.kv.WatchCommand;
+import dev.cetera.ctl.command.storage.DefragCommand;
+import dev.cetera.ctl.command.storage.MigrateCommand;
+import dev.cetera.ctl.command.storage.SnapshotCommands;
 import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.session.GlobalFlags;
+import dev.cetera.ctl.session.Session;
 import java.util.List;
 
 /// All commands.

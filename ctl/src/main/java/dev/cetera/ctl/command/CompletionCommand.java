@@ -2,6 +2,8 @@ package dev.cetera.ctl.command;
 
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Completion;
+import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.Session;
 import java.util.List;
 
 /// Scripts with which shells complete command lines.

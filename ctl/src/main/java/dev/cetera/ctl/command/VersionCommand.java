@@ -1,6 +1,7 @@
 package dev.cetera.ctl.command;
 
 import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.session.Session;
 
 /// The version of etcdctl that this one is like.
 public final class VersionCommand {

@@ -10,7 +10,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.history.Watch;
-import dev.cetera.lab.work.Tally;
+import dev.cetera.lab.workload.Tally;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.cetera.lab.campaign;
 
 import dev.cetera.lab.cluster.Member;
-import dev.cetera.lab.work.Door;
-import dev.cetera.lab.work.Doors;
+import dev.cetera.lab.workload.Door;
+import dev.cetera.lab.workload.Doors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;

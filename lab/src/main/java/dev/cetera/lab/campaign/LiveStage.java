@@ -1,6 +1,6 @@
 package dev.cetera.lab.campaign;
 
-import dev.cetera.lab.work.Stage;
+import dev.cetera.lab.workload.Stage;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;

@@ -1,7 +1,7 @@
 package dev.cetera.lab.campaign;
 
-import dev.cetera.lab.work.Kind;
-import dev.cetera.lab.work.Tally;
+import dev.cetera.lab.workload.Kind;
+import dev.cetera.lab.workload.Tally;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.cetera.gateway.Gateway;
+import dev.cetera.http.json.Gateway;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.rpc.LocalCalls;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.Services;
+import dev.cetera.rpc.service.Services;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultHttpContent;

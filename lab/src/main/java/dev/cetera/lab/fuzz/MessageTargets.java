@@ -164,7 +164,7 @@ final class MessageTargets {
 
     /// The readers of frames are nobody's business outside of their package.
     private static Frames open(String reader, long... ids) throws ReflectiveOperationException {
-        var type = Class.forName("dev.cetera.peer." + reader);
+        var type = Class.forName("dev.cetera.peer.codec." + reader);
         var constructor = type.getDeclaredConstructors()[0];
         constructor.setAccessible(true);
         var read = type.getDeclaredMethod("read", ByteBuf.class, Consumer.class);

@@ -5,7 +5,7 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.Services;
+import dev.cetera.rpc.service.Services;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;

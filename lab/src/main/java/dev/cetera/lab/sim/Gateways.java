@@ -1,7 +1,7 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.lab.work.Door;
-import dev.cetera.lab.work.Doors;
+import dev.cetera.lab.workload.Door;
+import dev.cetera.lab.workload.Doors;
 import io.grpc.Channel;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

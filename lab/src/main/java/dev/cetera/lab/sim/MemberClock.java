@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.node.Time;
+import dev.cetera.loop.Time;
 
 /// The clocks of one member: the monotonic one goes at a rate of its own, the wall clock jumps besides.
 /// Confined.

@@ -13,7 +13,7 @@ import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.node.Answer;
-import dev.cetera.node.Reconfigured;
+import dev.cetera.node.raft.Reconfigured;
 import dev.cetera.raft.ConfChange;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;

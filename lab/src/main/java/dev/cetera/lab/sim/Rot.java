@@ -3,7 +3,7 @@ package dev.cetera.lab.sim;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.check.SameState;
 import dev.cetera.mvcc.RangeQuery;
-import dev.cetera.node.Engine;
+import dev.cetera.node.engine.Engine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,18 +1,18 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.concurrency.ConcurrencyServices;
+import dev.cetera.loop.Time;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.node.Desk;
-import dev.cetera.node.Engine;
 import dev.cetera.node.LongWork;
-import dev.cetera.node.Time;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.request.Desk;
 import dev.cetera.rpc.LocalCalls;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.Services;
-import dev.cetera.rpc.WatchFeed;
-import dev.cetera.rpc.WatchMember;
-import dev.cetera.rpc.WatchService;
-import dev.cetera.rpc.WatchTurns;
+import dev.cetera.rpc.concurrency.ConcurrencyServices;
+import dev.cetera.rpc.service.Services;
+import dev.cetera.rpc.watch.WatchFeed;
+import dev.cetera.rpc.watch.WatchMember;
+import dev.cetera.rpc.watch.WatchService;
+import dev.cetera.rpc.watch.WatchTurns;
 import dev.cetera.watch.EventRing;
 import io.grpc.HandlerRegistry;
 import java.util.List;

@@ -1,13 +1,13 @@
 /// Whole members in one thread, on disks, clocks, a network and an order of events that come from one seed.
 ///
-/// [Simulation] runs random requests against a member ([dev.cetera.node.Engine] on a `FakeDisk`), cuts its
+/// [Simulation] runs random requests against a member ([dev.cetera.node.engine.Engine] on a `FakeDisk`), cuts its
 /// power at any write or sync, starts it again and compares it with `Model`, a store that nobody has to
 /// restart or to wait for: all that was acknowledged is there, nothing is there by halves, hash and revision
 /// agree. [FileSimulation] does the like to a backend file alone, which is larger than any simulated member's.
 ///
 /// [ClusterSimulation] does that to a cluster of any size. `Timeline` is true time; each `Host` has a disk, a
 /// clock and a pace of its own; the `Network` between members loses, delays, doubles and reorders. Clients are
-/// a [dev.cetera.lab.work.Workload]: they ask the gRPC services of the members (`Serving`) through a
+/// a [dev.cetera.lab.workload.Workload]: they ask the gRPC services of the members (`Serving`) through a
 /// `SimChannel`, byte for byte, and calls break as calls do; what a member's port sends past gRPC goes by a
 /// `SimOutflow`. `Troubles` befall all of them, `Operators` look after the cluster meanwhile, `LegacyClients` ask
 /// for what members of etcd would pass on, and `Rot` damages disks. A defragmentation is a `Strand`: a thread that

@@ -2,8 +2,8 @@ package dev.cetera.lab.campaign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.work.Kind;
-import dev.cetera.lab.work.Tally;
+import dev.cetera.lab.workload.Kind;
+import dev.cetera.lab.workload.Tally;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

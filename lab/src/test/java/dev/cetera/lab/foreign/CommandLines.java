@@ -1,7 +1,7 @@
 package dev.cetera.lab.foreign;
 
 import dev.cetera.ctl.Ctl;
-import dev.cetera.ctl.command.Terminal;
+import dev.cetera.ctl.session.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

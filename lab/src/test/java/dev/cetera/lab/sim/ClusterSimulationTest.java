@@ -2,7 +2,7 @@ package dev.cetera.lab.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.work.Kind;
+import dev.cetera.lab.workload.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.command.auth;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.command.cluster;
+
+import org.jspecify.annotations.NullMarked;

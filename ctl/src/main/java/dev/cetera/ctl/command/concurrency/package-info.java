@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.command.concurrency;
+
+import org.jspecify.annotations.NullMarked;

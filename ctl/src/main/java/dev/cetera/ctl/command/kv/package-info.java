@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.command.kv;
+
+import org.jspecify.annotations.NullMarked;

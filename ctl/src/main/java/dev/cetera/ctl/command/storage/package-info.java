@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.command.storage;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,69 @@
+package dev.cetera.ctl.session;
+
+import dev.cetera.ctl.print.GoText;
+import dev.cetera.ctl.print.RawText;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/// Programs that commands start. They write where this one writes.
+public final class Exec {
+    /// `LC_ALL` as it was for `bin/ceteractl`, which sets another for Java.
+    private static final String LOCALE = "CETERA_LC_ALL";
+
+    /// What Java adds to the number of a signal that ended a program.
+    private static final int SIGNALED = 128;
+
+    private Exec() {}
+
+    /// As Go calls those that end programs.
+    private static String signal(int number) {
+        return switch (number) {
+            case 1 -> "hangup";
+            case 2 -> "interrupt";
+            case 3 -> "quit";
+            case 6 -> "aborted";
+            case 9 -> "killed";
+            case 11 -> "segmentation fault";
+            case 13 -> "broken pipe";
+            case 14 -> "alarm clock";
+            case 15 -> "terminated";
+            default -> "signal " + number;
+        };
+    }
+
+    /// The user's own locale again.
+    private static void restoreLocale(Map<String, String> environment) {
+        var locale = environment.remove(LOCALE);
+        if (locale == null) {
+            return;
+        }
+        if (locale.isEmpty()) {
+            environment.remove("LC_ALL");
+        } else {
+            environment.put("LC_ALL", locale);
+        }
+    }
+
+    /// Waits for it; the outcome is empty if it went well, or else `exit status 1` and the like.
+    public static String run(Session session, List<String> command, Map<String, String> more)
+            throws InterruptedException {
+        session.terminal().out().flush();
+        // Java passes on nothing but text, and puts question marks for the rest, which are patterns for a shell.
+        var builder = new ProcessBuilder(command.stream().map(RawText::text).toList())
+                .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
+                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+                .redirectError(ProcessBuilder.Redirect.INHERIT);
+        restoreLocale(builder.environment());
+        builder.environment().putAll(more);
+        try {
+            int code = builder.start().waitFor();
+            return code == 0 ? "" : code > SIGNALED ? "signal: " + signal(code - SIGNALED) : "exit status " + code;
+        } catch (IOException e) {
+            var program = command.getFirst();
+            return program.contains("/")
+                    ? "fork/exec " + program + ": no such file or directory"
+                    : "exec: " + GoText.quoted(program) + ": executable file not found in $PATH";
+        }
+    }
+}

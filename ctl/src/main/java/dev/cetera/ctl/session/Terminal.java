@@ -1,0 +1,49 @@
+package dev.cetera.ctl.session;
+
+import java.io.Console;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+
+/// What a run sees of the process that it is in: its streams and its environment.
+///
+/// @param console where passwords are typed; if there is none they are read from `in`
+/// @param echo switches whether what is typed into `in` is shown; does nothing if nobody types
+/// @param width of the terminal, in characters
+public record Terminal(
+        InputStream in,
+        PrintStream out,
+        PrintStream err,
+        Map<String, String> environment,
+        Supplier<Optional<Console>> console,
+        Consumer<Echo> echo,
+        IntSupplier width) {
+    private static final DateTimeFormatter LOGGED =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS", Locale.ROOT);
+
+    public Terminal {
+        environment = Map.copyOf(environment);
+    }
+
+    /// A line on the error stream as members log, after all that was printed before it.
+    ///
+    /// @param level its letter
+    public void log(char level, String text) {
+        out.flush();
+        err.println(LOGGED.format(LocalDateTime.now(ZoneId.systemDefault())) + " " + level + " | " + text);
+    }
+
+    /// Whether a terminal shows what is typed.
+    public enum Echo {
+        ON,
+        OFF
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.ctl.session;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,45 @@
+package dev.cetera.http.ops;
+
+import dev.cetera.config.Release;
+import dev.cetera.http.Pages;
+import dev.cetera.http.Reply;
+import dev.cetera.http.Request;
+import dev.cetera.node.Node;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// `/version`: the release of this member and the version of its cluster. Thread-safe.
+public final class VersionEndpoint implements Pages.Page {
+    /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
+    private static final String PROGRAM = ",\"program\":\"cetera\"";
+
+    private final Supplier<String> clusterVersion;
+    private final String extraFields;
+
+    private VersionEndpoint(Supplier<String> clusterVersion, String extraFields) {
+        this.clusterVersion = clusterVersion;
+        this.extraFields = extraFields;
+    }
+
+    static VersionEndpoint forClients(Node node) {
+        return new VersionEndpoint(node::clusterVersion, "");
+    }
+
+    public static VersionEndpoint forPeers(Node node) {
+        return new VersionEndpoint(node::clusterVersion, PROGRAM);
+    }
+
+    /// For a member that has not opened its data directory yet.
+    public static VersionEndpoint undecided() {
+        return new VersionEndpoint(() -> "not_decided", "");
+    }
+
+    @Override
+    public void serve(Request request, Consumer<Reply> reply) {
+        reply.accept(
+                request.method().equals("GET")
+                        ? Reply.json("{\"etcdserver\":\"" + Release.CURRENT.version() + "\",\"etcdcluster\":\""
+                                + clusterVersion.get() + "\"" + extraFields + "}")
+                        : Reply.notAllowed("GET"));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.http.ops;
+
+import org.jspecify.annotations.NullMarked;

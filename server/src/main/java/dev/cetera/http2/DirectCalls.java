@@ -1,0 +1,178 @@
+package dev.cetera.http2;
+
+import dev.cetera.rpc.Wire.Frames;
+import io.grpc.Attributes;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The calls of one connection that are served past gRPC, which costs more for a call than a put does: those of the
+/// methods that are called all the time, when the whole request comes in one frame. Until that frame only their
+/// headers are here, and gRPC can still have them.
+///
+/// Confined to the connection's event loop, but for what it does for a [DirectCall].
+final class DirectCalls {
+    /// Between two looks at the deadlines, each of which goes through all calls.
+    private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final ChannelHandlerContext ctx;
+    private final DirectServices served;
+    private final Attributes attributes;
+    private final Outflow outflow;
+    private final DirectAnswers answers;
+    private final IntObjectMap<DirectCall<?, ?>> calls = new IntObjectHashMap<>();
+
+    /// One timer for all calls: it is due at the first deadline, mostly of a call that is long over by then.
+    private @Nullable Future<?> look;
+
+    private long lookNanos;
+
+    /// @param ctx        of the `connection`, which is gRPC's handler
+    /// @param attributes what calls can know of their connection
+    DirectCalls(
+            ChannelHandlerContext ctx,
+            Http2ConnectionHandler connection,
+            DirectServices served,
+            Attributes attributes,
+            Outflow outflow) {
+        this.ctx = ctx;
+        this.served = served;
+        this.attributes = attributes;
+        this.outflow = outflow;
+        this.answers = new DirectAnswers(ctx, connection, served.answered());
+        ctx.pipeline().addBefore(ctx.name(), null, answers);
+        ctx.channel().closeFuture().addListener(_ -> stopLooking());
+    }
+
+    /// Takes a new stream if it may be such a call.
+    boolean take(int stream, Http2Headers request) {
+        var headers = RequestHeaders.of(request);
+        var method = headers == null ? null : served.services().lookupMethod(headers.method());
+        if (headers == null || method == null) {
+            return false;
+        }
+        var call = new DirectCall<>(this, stream, method, headers);
+        calls.put(stream, call);
+        if (call.isTimed) {
+            lookBy(call.deadlineNanos);
+        }
+        return true;
+    }
+
+    /// Serves a call that was taken, if the last frame of its stream is one whole message.
+    boolean serve(int stream, ByteBuf last) {
+        var call = calls.get(stream);
+        int at = last.readerIndex();
+        int length = last.readableBytes() - Frames.PREFIX_BYTES;
+        if (call == null || length < 0 || last.getByte(at) != 0 || last.getInt(at + 1) != length) {
+            return false;
+        }
+        var request = new byte[length];
+        last.getBytes(at + Frames.PREFIX_BYTES, request);
+        served.received().accept(length);
+        outflow.begin(ctx, stream);
+        call.start(request);
+        outflow.begun();
+        return true;
+    }
+
+    /// Lets go of a stream that was taken and not served. Returns its headers; null when it is no such stream.
+    @Nullable
+    Http2Headers giveUp(int stream) {
+        var call = calls.get(stream);
+        return call == null
+                ? null
+                : Objects.requireNonNull(calls.remove(stream).headers()).again();
+    }
+
+    /// A message is about to be sent on a stream piece by piece.
+    void beginAnswer(int stream) {
+        if (calls.containsKey(stream)) {
+            answers.begin(stream);
+        }
+    }
+
+    /// gRPC holds a ping against the client until it sees an answer.
+    void pingCounted() {
+        answers.nextInSight();
+    }
+
+    /// A stream is closed, by whomever, or about to be.
+    void ended(int stream) {
+        var call = calls.remove(stream);
+        if (call != null) {
+            call.ended();
+        }
+    }
+
+    /// Its service has thrown something.
+    void failed(int stream, RuntimeException broken) {
+        answers.fail(stream, broken);
+    }
+
+    private void lookBy(long nanos) {
+        if (look == null || lookNanos - nanos > LOOKS_APART_NANOS) {
+            stopLooking();
+            long now = System.nanoTime();
+            long wait = Math.max(nanos - now, LOOKS_APART_NANOS);
+            lookNanos = now + wait;
+            look = loop().schedule(this::endOverdue, wait, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void stopLooking() {
+        if (look != null) {
+            look.cancel(false);
+            look = null;
+        }
+    }
+
+    private void endOverdue() {
+        look = null;
+        long now = System.nanoTime();
+        for (var call : List.copyOf(calls.values())) {
+            if (!call.isTimed || call.isAnswered() || !calls.containsKey(call.stream)) {
+                continue;
+            }
+            if (now - call.deadlineNanos >= 0) {
+                ended(call.stream); // at once: a client that doesn't read is told only when it does
+                answers.reset(call.stream, Http2Error.CANCEL);
+            } else {
+                lookBy(call.deadlineNanos);
+            }
+        }
+    }
+
+    // ---- for a call, on any thread ----
+
+    Attributes attributes() {
+        return attributes;
+    }
+
+    EventExecutor loop() {
+        return ctx.executor();
+    }
+
+    ByteBuf buffer(int bytes) {
+        return ctx.alloc().ioBuffer(bytes);
+    }
+
+    void onLoop(Runnable what) {
+        outflow.together(what);
+    }
+
+    /// Has its answer sent.
+    void closed(DirectCall<?, ?> call) {
+        onLoop(() -> answers.add(call));
+    }
+}

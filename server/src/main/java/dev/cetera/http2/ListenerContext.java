@@ -1,0 +1,39 @@
+package dev.cetera.http2;
+
+import dev.cetera.http.Pages;
+import dev.cetera.net.ConnectionLimit;
+import dev.cetera.net.Gate;
+import dev.cetera.net.PortTimes;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.group.ChannelGroup;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The state that all connections of one listener share. Thread-safe.
+///
+/// @param heard      opens when connections may be read
+/// @param pages      the router for plain HTTP; null until `heard` opens
+/// @param calls      opens when gRPC is served
+/// @param front      creates the handlers in front of the router
+/// @param times      the timeouts of a connection
+/// @param plain      the connections that speak plain HTTP
+/// @param grpc       the connections that speak gRPC
+/// @param limit      bounds the number of connections
+/// @param handshakes runs the computations of TLS handshakes
+/// @param served     the services for calls that bypass grpc-java
+/// @param unsent     response bytes that grpc-java buffers for its clients
+public record ListenerContext(
+        Gate heard,
+        Supplier<@Nullable Pages> pages,
+        Gate calls,
+        Supplier<List<ChannelHandler>> front,
+        PortTimes times,
+        ChannelGroup plain,
+        ChannelGroup grpc,
+        ConnectionLimit limit,
+        Executor handshakes,
+        DirectServices served,
+        AtomicLong unsent) {}

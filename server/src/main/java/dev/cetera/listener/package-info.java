@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.listener;
+
+import org.jspecify.annotations.NullMarked;

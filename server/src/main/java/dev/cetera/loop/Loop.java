@@ -1,0 +1,136 @@
+package dev.cetera.loop;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// An inbox and the one thread that works it off. Whatever has gathered while a batch was worked on is the
+/// next batch, which is all that group commit needs.
+///
+/// The inbox itself has no bound: what clients can put into it is bounded by [dev.cetera.node.raft.Proposals] and
+/// [dev.cetera.node.raft.Reads], and all else answers work that was handed out before.
+///
+/// Shared: any thread may [#offer]. The work runs on one thread only: the loop's own after [#start], or the
+/// caller's of [#turn] in a simulation, never both.
+public final class Loop<T> {
+    /// The longest batch handed over at once; keeps one turn short enough for what waits behind it.
+    private static final int MAX_BATCH = 8192;
+
+    /// Works one batch off. What it throws is fatal to the member: the loop stops and reports it.
+    @FunctionalInterface
+    public interface Work<T> {
+        void on(List<T> batch) throws Exception;
+    }
+
+    private final String name;
+    private final Consumer<Throwable> fatal;
+
+    /// Set once, before anything turns.
+    private Work<T> work;
+
+    private final Queue<T> inbox = new ConcurrentLinkedQueue<>();
+    private final Rest rest = new Rest();
+    private volatile boolean stopped;
+    private @Nullable RoundThread thread;
+
+    public Loop(String name, Consumer<Throwable> fatal) {
+        this.name = name;
+        this.fatal = fatal;
+        this.work = _ -> {
+            throw new IllegalStateException("nobody works in loop " + name);
+        };
+    }
+
+    /// Says what its work is. Loops know each other, so they are there before their work is.
+    public void does(Work<T> what) {
+        work = what;
+    }
+
+    /// Never blocks. After [#stop] it is dropped, as it would be by a crash.
+    public void offer(T item) {
+        if (!stopped) {
+            inbox.add(item);
+            rest.endSoon();
+        }
+    }
+
+    /// As [#offer], but wakes nobody: for what may wait until there is something else to do.
+    public void mention(T item) {
+        if (!stopped) {
+            inbox.add(item);
+        }
+    }
+
+    /// Works off what has gathered, without waiting.
+    ///
+    /// @return false when there was nothing
+    public boolean turn() throws Exception {
+        var first = inbox.poll();
+        if (first == null) {
+            return false;
+        }
+        var batch = new ArrayList<T>();
+        for (var item = first; item != null; item = batch.size() < MAX_BATCH ? inbox.poll() : null) {
+            batch.add(item);
+        }
+        work.on(batch);
+        return true;
+    }
+
+    public void start() {
+        var started = new RoundThread(name, this::run);
+        thread = started;
+        started.start();
+    }
+
+    /// For the clock: see [RoundThread#endLateRound].
+    public void endLateRound() {
+        var running = thread;
+        if (running != null) {
+            running.endLateRound();
+        }
+    }
+
+    /// Lets the batch at hand end, drops the rest and waits for the thread to be gone. No interrupt: that
+    /// would close the files which the thread is using.
+    public void stop() throws InterruptedException {
+        abandon();
+        var running = thread;
+        if (running != null && running != Thread.currentThread()) {
+            running.join();
+        }
+    }
+
+    /// Works off no further batch, and returns at once; the thread ends with the batch at hand.
+    public void abandon() {
+        stopped = true;
+        rest.end();
+    }
+
+    private boolean isIdle() {
+        return inbox.isEmpty() && !stopped;
+    }
+
+    /// A batch is a round.
+    private void run(RoundThread worker) {
+        try {
+            while (!stopped) {
+                boolean worked = turn();
+                worker.endRound();
+                if (!worked) {
+                    rest.take(this::isIdle, Long.MAX_VALUE);
+                }
+            }
+        } catch (Throwable broken) {
+            stopped = true;
+            try {
+                worker.endRound();
+            } finally {
+                fatal.accept(broken); // whatever becomes of what was put off
+            }
+        }
+    }
+}

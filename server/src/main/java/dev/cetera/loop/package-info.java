@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.loop;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.net;
+
+import org.jspecify.annotations.NullMarked;

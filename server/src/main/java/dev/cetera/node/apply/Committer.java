@@ -1,0 +1,376 @@
+package dev.cetera.node.apply;
+
+import dev.cetera.config.GoDuration;
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.Loop;
+import dev.cetera.loop.Time;
+import dev.cetera.mvcc.Compaction;
+import dev.cetera.node.snapshot.BackendImage;
+import dev.cetera.node.snapshot.ReceivedDatabases;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.Meters;
+import dev.cetera.node.spi.OutgoingSnapshot;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raft.Message;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.schema.Backend;
+import dev.cetera.snap.Snapshots;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Writes to the backend file behind the applier's back: what has gathered, compactions piece by piece, and
+/// the snapshots that let the log be cut. It also keeps the log's next segment ready and deletes files that
+/// are no longer needed.
+///
+/// An error is thrown and ends the member.
+///
+/// Confined to the "bolt" loop, except [#waitsForRoom].
+public final class Committer implements Loop.Work<Committer.Task> {
+    public sealed interface Task {
+        /// Time to commit what has gathered, if anything.
+        record Commit() implements Task {}
+
+        record Compact(Compaction physicalHalf, Runnable whenDone) implements Task {}
+
+        /// Time for the next piece of the compaction at hand.
+        record Continue() implements Task {}
+
+        record Save(Snapshot snapshot) implements Task {}
+
+        /// Takes an image of the file for another member.
+        ///
+        /// @param message complete; the file will contain at least what its snapshot covers
+        record Image(Message.InstallSnapshot message) implements Task {}
+
+        /// A received database is needed or not.
+        record Settled(long index, ReceivedDatabases.Fate fate) implements Task {}
+
+        /// Time to delete files beyond those that are to be kept.
+        record Purge() implements Task {}
+    }
+
+    /// Where the consequences go. None of it blocks.
+    public interface Effects {
+        /// What had gathered is in the file, or a compaction is done: memory can let go of as much.
+        void committed();
+
+        /// A snapshot is on disk; the log does not name it yet.
+        void snapshotted(Wal.SnapshotMark mark);
+
+        /// An image is taken.
+        void imaged(OutgoingSnapshot snapshot);
+
+        /// It could not be, or is not to be yet.
+        void notImaged(Message.InstallSnapshot message);
+
+        /// An image can't be read, and the member must stop. Whoever reads it says so, on a thread of its own.
+        void unreadable(Throwable why);
+
+        /// From which snapshot on a restart would read the log.
+        Wal.SnapshotMark counted();
+    }
+
+    private static final Log LOG = Log.of("etcdserver");
+    private static final Log MVCC_LOG = Log.of("mvcc");
+    private static final Log FILE_LOG = Log.of("pkg/fileutil");
+
+    /// How often the time that a commit took is rested before the next, where it only shortens the file.
+    private static final int REST = 9;
+
+    /// Each attempt lays out all that waits, which is more and more: it must not come with every batch that is
+    /// applied.
+    private static final long REST_WHEN_FULL_NANOS = 1_000_000_000;
+
+    /// An attempt that finds no room for a whole segment takes all that is left for a moment, and others go
+    /// without.
+    private static final long REST_WITHOUT_SEGMENT_NANOS = 10_000_000_000L;
+
+    /// Between two lines about what the file lacks: while it does, somebody may take a copy of it for a backup.
+    private static final long LACK_TOLD_APART_NANOS = 60_000_000_000L;
+
+    private final Backend backend;
+    private final Snapshots snapshots;
+    private final ReceivedDatabases received;
+    private final Wal wal;
+    private final MemberConfig config;
+    private final long compactingNanos;
+    private final Time time;
+    private final Meters meters;
+    private final Effects effects;
+    private final Runnable continueSoon;
+    /// When the last attempt to make the next segment of the log failed; 0 when it went well.
+    private long notPreparedAt;
+    /// When the last commit found no room; 0 when it found some.
+    private volatile long fullAt;
+    /// Likewise the last piece of a compaction. It rests by itself, so that neither keeps the other from its turn:
+    /// a compaction may fit in where a commit does not, and makes room for it.
+    private long compactionFullAt;
+    /// When it was last told what the file lacks; means nothing while there is room.
+    private long lackToldAt;
+    /// Until when the file stays as long as it is, unless there is something to commit.
+    private long restUntil;
+    /// When the compaction at hand began; 0 when there is none.
+    private long compactingSince;
+
+    private final ArrayDeque<Task.Compact> compactions = new ArrayDeque<>();
+    /// Since when there has been one to do at any time; means nothing while there is none.
+    private long busySince;
+
+    /// @param compactingNanos as in [dev.cetera.node.spi.Sizes]
+    /// @param continueSoon    brings a [Task.Continue] after a pause that leaves the disk to others
+    public Committer(
+            Backend backend,
+            Snapshots snapshots,
+            ReceivedDatabases received,
+            Wal wal,
+            MemberConfig config,
+            long compactingNanos,
+            Time time,
+            Meters meters,
+            Effects effects,
+            Runnable continueSoon) {
+        this.backend = backend;
+        this.snapshots = snapshots;
+        this.received = received;
+        this.wal = wal;
+        this.config = config;
+        this.compactingNanos = compactingNanos;
+        this.time = time;
+        this.meters = meters;
+        this.effects = effects;
+        this.continueSoon = continueSoon;
+        this.restUntil = time.nanos();
+    }
+
+    @Override
+    public void on(List<Task> batch) throws IOException {
+        boolean commit = false;
+        for (var task : batch) {
+            switch (task) {
+                case Task.Commit() -> commit = true;
+                case Task.Compact compact -> {
+                    compactions.add(compact);
+                    if (compactions.size() == 1) {
+                        busySince = time.nanos();
+                        continueSoon.run();
+                    }
+                }
+                case Task.Continue() -> compactPiece();
+                case Task.Save(var snapshot) -> save(snapshot);
+                case Task.Image(var message) -> image(message);
+                case Task.Settled(long index, var fate) -> received.settled(index, fate);
+                case Task.Purge() -> purge();
+            }
+        }
+        if (commit) {
+            if (backend.consistentIndex() != backend.committedIndex()) {
+                boolean _ = commit();
+            } else {
+                shrink();
+            }
+            prepareNext();
+        }
+    }
+
+    /// @return false when there is no room, or was none a moment ago
+    private boolean commit() throws IOException {
+        if (isResting(fullAt)) {
+            return false;
+        }
+        long began = time.nanos();
+        try {
+            backend.commit();
+        } catch (IOException failed) {
+            // The file is as it was before. What was acknowledged is in the log, and goes into the file when there is
+            // room again; when too much waits for that, new requests are refused.
+            waitForRoom(failed);
+            long now = time.nanos();
+            if (fullAt == 0 || now - lackToldAt >= LACK_TOLD_APART_NANOS) {
+                tellWhatIsLacking(backend);
+                lackToldAt = now;
+            }
+            fullAt = now;
+            return false;
+        }
+        fullAt = 0;
+        meters.backendCommitted(time.nanos() - began);
+        effects.committed();
+        return true;
+    }
+
+    /// To be called when a commit has found no room.
+    public static void tellWhatIsLacking(Backend backend) {
+        LOG.error(backend.path() + " has no room: it ends at index " + backend.committedIndex()
+                + ", and what follows up to index " + backend.consistentIndex()
+                + " is in the log alone. Make room; a copy of this file lacks it");
+    }
+
+    /// Whether the last commit found none.
+    public boolean waitsForRoom() {
+        return fullAt != 0;
+    }
+
+    private boolean isResting(long since) {
+        return since != 0 && time.nanos() - since < REST_WHEN_FULL_NANOS;
+    }
+
+    /// As [#requireOnlyFull]; tells of it once.
+    private void waitForRoom(IOException failed) throws IOException {
+        requireOnlyFull(failed);
+        if (fullAt == 0 && compactionFullAt == 0) {
+            LOG.warning("failed to write " + backend.path() + " (" + failed.getMessage() + ")");
+        }
+    }
+
+    /// A commit also makes a file shorter that is longer than it should be. A member that has nothing to
+    /// commit does it all the same, and leaves the disk to others nine tenths of the time.
+    private void shrink() throws IOException {
+        long began = time.nanos();
+        if (began - restUntil < 0) {
+            return;
+        }
+        try {
+            if (backend.shrink()) {
+                long took = time.nanos() - began;
+                meters.backendCommitted(took);
+                restUntil = began + took + took * REST;
+            }
+        } catch (IOException failed) {
+            requireOnlyFull(failed);
+            restUntil = began + REST_WHEN_FULL_NANOS;
+        }
+    }
+
+    /// A full disk is waited out where nothing has been changed by the attempt; everything else is fatal.
+    private void requireOnlyFull(IOException failed) throws IOException {
+        if (!(failed instanceof DiskFullException) || !backend.isWritable()) {
+            throw failed;
+        }
+    }
+
+    /// A failure leaves the log as it was: the change of segments will try once more, and there it is fatal.
+    private void prepareNext() {
+        long now = time.nanos();
+        if (notPreparedAt != 0 && now - notPreparedAt < REST_WITHOUT_SEGMENT_NANOS) {
+            return;
+        }
+        try {
+            wal.prepareNext();
+            notPreparedAt = 0;
+        } catch (IOException failed) {
+            if (notPreparedAt == 0) {
+                LOG.warning("failed to make the next segment of the log (" + failed.getMessage() + ")");
+            }
+            notPreparedAt = now;
+        }
+    }
+
+    private void compactPiece() throws IOException {
+        var compact = compactions.peek();
+        if (compact == null) {
+            return;
+        }
+        if (isResting(compactionFullAt)) {
+            continueSoon.run();
+            return;
+        }
+        boolean more;
+        long began = time.nanos();
+        if (compactingSince == 0) {
+            compactingSince = began;
+        }
+        try {
+            more = compact.physicalHalf().step();
+            meters.compactionPaused(time.nanos() - began);
+        } catch (IOException failed) {
+            waitForRoom(failed);
+            compactionFullAt = time.nanos();
+            continueSoon.run();
+            return;
+        }
+        compactionFullAt = 0;
+        if (!more) {
+            compactions.remove();
+            long took = time.nanos() - compactingSince;
+            compactingSince = 0;
+            if (!compact.physicalHalf().isOverthrown()) {
+                MVCC_LOG.info("finished scheduled compaction at "
+                        + compact.physicalHalf().revision() + " (took " + GoDuration.text(took) + ")");
+                meters.compacted(compact.physicalHalf().removed(), took);
+            }
+            effects.committed();
+            compact.whenDone().run();
+        }
+        if (!compactions.isEmpty()) {
+            continueSoon.run();
+        }
+    }
+
+    /// What can't go, because too many files are open to look for it perhaps, may stay until the next time.
+    private void purge() {
+        var mark = effects.counted();
+        var kept = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
+        try {
+            var gone = new ArrayList<>(snapshots.purge(config.maxSnapshots(), kept));
+            gone.addAll(wal.purge(config.maxWals()));
+            for (var name : gone) {
+                FILE_LOG.info("purged file " + name + " successfully");
+            }
+        } catch (IOException failed) {
+            FILE_LOG.warning("failed to purge files (" + failed.getMessage() + ")");
+        }
+    }
+
+    /// The file may have gone further than the message by now: its receiver passes over the entries that the
+    /// file contains, and takes up those that only the legacy tree lacks, as it would after a restart.
+    ///
+    /// Members of etcd 3.2 and 3.3 that are sent a file in the middle of a compaction hang until they are started
+    /// again. So raft is to ask once more later; but not for ever, since compactions may follow each other without
+    /// a gap, or wait for room.
+    private void image(Message.InstallSnapshot message) throws IOException {
+        if (!commit()) {
+            effects.notImaged(message);
+            return;
+        }
+        var file = backend.snapshot();
+        if (file.isCompacting() && (compactions.isEmpty() || time.nanos() - busySince < compactingNanos)) {
+            file.close();
+            effects.notImaged(message);
+            return;
+        }
+        var image = new BackendImage(file, Committer::tellOfImage, effects::unreadable);
+        effects.imaged(new OutgoingSnapshot(message, image));
+    }
+
+    private static void tellOfImage(long bytes) {
+        LOG.info("wrote database snapshot out [total bytes: " + bytes + "]");
+    }
+
+    /// The backend must never be behind the newest snapshot, so it goes to disk first.
+    private void save(Snapshot snapshot) throws IOException {
+        long began = time.nanos();
+        long encodingNanos;
+        try {
+            backend.commit();
+            long encoding = time.nanos();
+            var encoded = Snapshots.encode(snapshot);
+            encodingNanos = time.nanos() - encoding;
+            snapshots.save(snapshot.meta(), encoded);
+        } catch (IOException failed) {
+            requireOnlyFull(failed);
+            // The next one will do; until then the log stays longer.
+            LOG.warning("failed to save a snapshot (" + failed.getMessage() + ")");
+            return;
+        }
+        received.supersede(snapshot.meta().index());
+        meters.snapshotSaved(encodingNanos, time.nanos() - began);
+        LOG.info("saved snapshot at index " + snapshot.meta().index());
+        effects.snapshotted(
+                new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term()));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.apply;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.bootstrap;
+
+import org.jspecify.annotations.NullMarked;

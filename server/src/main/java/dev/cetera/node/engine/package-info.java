@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.engine;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,115 @@
+package dev.cetera.node.lease;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.apply.Alarms;
+import dev.cetera.lease.Leases;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.Time;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Answer;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.Meters;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Has the leases revoked that have ended by the leader's clock.
+///
+/// A member that was stopped for a while and goes on may take itself for the leader of a term that is over,
+/// and leases for ended that were renewed with somebody else. So each revocation is good for one term only,
+/// the one whose first entry made this member count down: it enters the log of that term's leader, where it is
+/// committed only if there was no other leader since, or it goes nowhere.
+///
+/// Shared: atomics and a concurrent set.
+public final class LeaseExpiry {
+    /// Revocations of ended leases on their way at once.
+    private static final int MAX_REVOKING = 1_000;
+
+    /// Between two lines about revocations that failed: while this member is behind all of them do, at each check.
+    private static final long FAILURES_APART_NANOS = 1_000_000_000L;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final Leases leases;
+    private final Alarms alarms;
+    private final Proposer proposer;
+    private final Time time;
+    private final Meters meters;
+    private final AtomicLong nextFailureNanos;
+
+    /// Ended leases whose revocation is on its way.
+    private final Set<Long> revoking = ConcurrentHashMap.newKeySet();
+
+    /// In which this member counts down; 0 when it does not.
+    private volatile long term;
+
+    public LeaseExpiry(Leases leases, Alarms alarms, Proposer proposer, Time time, Meters meters) {
+        this.leases = leases;
+        this.alarms = alarms;
+        this.proposer = proposer;
+        this.time = time;
+        this.meters = meters;
+        this.nextFailureNanos = new AtomicLong(time.nanos());
+    }
+
+    /// This member has become the leader of a term, and counts down from now on.
+    public void promoted(long newTerm) {
+        term = newTerm;
+    }
+
+    /// This member has stopped counting down.
+    public void demoted() {
+        term = 0;
+    }
+
+    public void revokeEnded(long nowNanos) {
+        long current = term;
+        // Under the alarm every revocation is refused, but only when it has gone through the log.
+        if (current == 0 || alarms.raised(AlarmType.CORRUPT)) {
+            return;
+        }
+        // Those on their way are named again, and come first but for leases that were held.
+        int most = Math.min(Leases.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
+        for (long lease : leases.endAt(nowNanos, most)) {
+            if (revoking.size() < MAX_REVOKING && revoking.add(lease)) {
+                revoke(lease, current);
+            }
+        }
+    }
+
+    private void revoke(long lease, long inTerm) {
+        var request = InternalRaftRequest.newBuilder()
+                .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease));
+        proposer.propose(request, inTerm, new Answer<>() {
+            @Override
+            public void done(Outcome<? extends Message> outcome) {
+                if (outcome instanceof Outcome.Refused<? extends Message>(var why) && why != Refusal.LEASE_NOT_FOUND) {
+                    // Access control was turned on meanwhile, and the next check proposes it on root's account.
+                    refused(why);
+                    return;
+                }
+                revoking.remove(lease);
+                meters.leaseExpired();
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                revoking.remove(lease);
+                tellOfFailure(lease, why);
+            }
+        });
+    }
+
+    private void tellOfFailure(long lease, Refusal why) {
+        long now = time.nanos();
+        long next = nextFailureNanos.get();
+        if (now - next >= 0 && nextFailureNanos.compareAndSet(next, now + FAILURES_APART_NANOS)) {
+            LOG.warning("failed to revoke " + HexFormat.of().toHexDigits(lease) + " (\"" + why.text() + "\")");
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.lease;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,207 @@
+package dev.cetera.node.raft;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.api.etcdserverpb.RequestHeader;
+import dev.cetera.apply.Quota;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.auth.Identity;
+import dev.cetera.loop.Time;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Answer;
+import dev.cetera.node.Caller;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.wal.Wal;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+
+/// Puts requests on their way into the log, and keeps who waits for them. Each is proposed once at most: a
+/// member that can't tell what became of one says that it timed out, and doesn't try again.
+///
+/// Shared: any thread may call any method.
+public final class Proposer {
+    private final MemberConfig config;
+    private final long memberId;
+    private final Time time;
+    private final RequestIds ids;
+    private final StateMachine machine;
+    private final Consumer<RaftLoop.Input> raft;
+    private final BooleanSupplier isBehind;
+    private final Proposals<Outcome<? extends Message>> requests = new Proposals<>();
+    private final Proposals<Reconfigured> changes = new Proposals<>();
+
+    /// @param raft     takes the proposals
+    /// @param isBehind whether so much is still to be done here that new requests would fill the memory
+    public Proposer(
+            MemberConfig config,
+            long memberId,
+            Time time,
+            RequestIds ids,
+            StateMachine machine,
+            Consumer<RaftLoop.Input> raft,
+            BooleanSupplier isBehind) {
+        this.config = config;
+        this.memberId = memberId;
+        this.time = time;
+        this.ids = ids;
+        this.machine = machine;
+        this.raft = raft;
+        this.isBehind = isBehind;
+    }
+
+    /// Who waits for a request.
+    public Proposals<Outcome<? extends Message>> requests() {
+        return requests;
+    }
+
+    /// Who waits for a change of the membership.
+    public Proposals<Reconfigured> changes() {
+        return changes;
+    }
+
+    /// Proposes a request of this member itself; it is answered when it is applied here, refused, or given up.
+    public void propose(InternalRaftRequest.Builder request, Answer<Outcome<? extends Message>> answer) {
+        propose(request, 0, answer);
+    }
+
+    /// As above.
+    ///
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    public void propose(InternalRaftRequest.Builder request, long inTerm, Answer<Outcome<? extends Message>> answer) {
+        propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, answer);
+    }
+
+    /// As above, on somebody's account.
+    public void propose(
+            InternalRaftRequest.Builder request, Identity identity, Answer<Outcome<? extends Message>> answer) {
+        propose(request, identity, 0, answer);
+    }
+
+    private void propose(
+            InternalRaftRequest.Builder request,
+            Identity identity,
+            long inTerm,
+            Answer<Outcome<? extends Message>> answer) {
+        var incapable = new Capabilities(machine.members().now().version()).refuses(request);
+        if (incapable != null) {
+            answer.refused(incapable);
+            return;
+        }
+        long id = ids.next();
+        var complete = request.setHeader(RequestHeader.newBuilder()
+                        .setID(id)
+                        .setUsername(identity.user())
+                        .setAuthRevision(identity.revision()))
+                .build();
+        if (!machine.quota().admits(complete)) {
+            raiseNoSpace(() -> answer.refused(Refusal.NO_SPACE));
+            return;
+        }
+        if (Quota.hidesPuts(complete) && machine.alarms().raised(AlarmType.NOSPACE)) {
+            answer.refused(Refusal.NO_SPACE);
+            return;
+        }
+        if (isBehind.getAsBoolean()) {
+            answer.refused(Refusal.TOO_MANY_REQUESTS);
+            return;
+        }
+        if (complete.getSerializedSize() > Math.min(config.maxRequestBytes(), Wal.MAX_ENTRY_BYTES)) {
+            answer.refused(Refusal.REQUEST_TOO_LARGE);
+            return;
+        }
+        var data = complete.toByteArray();
+        var waiting = waiting(answer, data.length);
+        var refusal = requests.register(id, waiting);
+        if (refusal != null) {
+            answer.refused(refusal);
+            return;
+        }
+        raft.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiting.deadlineNanos()));
+    }
+
+    private <T> Proposals.Waiting<T> waiting(Answer<T> answer, int bytes) {
+        long now = time.nanos();
+        return new Proposals.Waiting<>(answer, bytes, now, now + config.requestTimeoutNanos());
+    }
+
+    /// Proposes a request of the v2 API, which nobody waits for.
+    ///
+    /// @return its id
+    public long legacy(LongFunction<Request> request) {
+        long id = ids.next();
+        long deadline = time.nanos() + config.requestTimeoutNanos();
+        raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), 0, deadline));
+        return id;
+    }
+
+    /// Proposes a change of the membership; it is answered when it is applied here, refused, or given up.
+    ///
+    /// @param change by its request id
+    public void reconfigure(LongFunction<ConfChange> change, Answer<Reconfigured> answer) {
+        long id = ids.next();
+        var proposed = change.apply(id);
+        var waiting = waiting(answer, proposed.context().length);
+        var refusal = changes.register(id, waiting);
+        if (refusal != null) {
+            answer.refused(refusal);
+            return;
+        }
+        raft.accept(new RaftLoop.Input.ProposeConfChange(proposed, waiting.deadlineNanos()));
+    }
+
+    /// It will never be applied on account of this member.
+    public void refuse(long requestId, Refusal why) {
+        requests.refuse(requestId, why);
+        changes.refuse(requestId, why);
+    }
+
+    /// Gives up on those whose time is over.
+    ///
+    /// @param why    by the moment when they began to wait
+    /// @param failed told of each request, as etcd counts them; not of changes of the membership
+    public void expire(long nowNanos, LongFunction<Refusal> why, Runnable failed) {
+        requests.expire(nowNanos, began -> {
+            failed.run();
+            return why.apply(began);
+        });
+        changes.expire(nowNanos, why);
+    }
+
+    public void close() {
+        requests.close();
+        changes.close();
+    }
+
+    /// Sees to it that the alarm is raised.
+    ///
+    /// @param then when it is, or can't be
+    public void raiseNoSpace(Runnable then) {
+        boolean raised = machine.alarms().list().stream()
+                .anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE && alarm.getMemberID() == memberId);
+        if (raised) {
+            then.run();
+            return;
+        }
+        var alarm = AlarmRequest.newBuilder()
+                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                .setAlarm(AlarmType.NOSPACE)
+                .setMemberID(memberId);
+        propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Answer<>() {
+            @Override
+            public void done(Outcome<? extends Message> outcome) {
+                then.run();
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                then.run();
+            }
+        });
+    }
+}

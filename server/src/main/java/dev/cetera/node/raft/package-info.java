@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.raft;
+
+import org.jspecify.annotations.NullMarked;

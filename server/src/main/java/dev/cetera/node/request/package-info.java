@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.request;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.runtime;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,41 @@
+package dev.cetera.node.snapshot;
+
+import dev.cetera.logs.Log;
+import dev.cetera.loop.Time;
+import dev.cetera.node.spi.LogLimits;
+import dev.cetera.raft.Raft;
+
+/// How much of raft's log stays in memory behind a snapshot, for members that lag a little: by number, as in
+/// etcd, and by bytes, as values may be large. A leader need not wait for a snapshot while nobody lags.
+///
+/// Confined to the "raft" loop.
+public final class LogRetention {
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final LogLimits limits;
+    private final Departures departures;
+    private final Time time;
+
+    public LogRetention(LogLimits limits, Departures departures, Time time) {
+        this.limits = limits;
+        this.departures = departures;
+        this.time = time;
+    }
+
+    /// Lets go of what no member will ask for, before the collector takes it for something that stays.
+    public void trim(Raft raft) {
+        raft.compactReplicated(limits.catchUpEntries());
+    }
+
+    /// Lets go of what a snapshot at `index` makes dispensable.
+    public void cut(Raft raft, long index) {
+        if (departures.holdTheLog(time.nanos()) && raft.logBytes() < limits.mostHeldBytes()) {
+            LOG.info("skip compaction since there is an inflight snapshot");
+            return;
+        }
+        raft.compactBehind(index, limits.catchUpEntries(), limits.catchUpBytes());
+        if (raft.firstIndex() > 1) {
+            LOG.info("compacted raft log at " + (raft.firstIndex() - 1));
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.snapshot;
+
+import org.jspecify.annotations.NullMarked;

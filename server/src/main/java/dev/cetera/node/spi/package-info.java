@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.node.spi;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,185 @@
+package dev.cetera.node.task;
+
+import dev.cetera.cluster.ClusterVersion;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.Time;
+import dev.cetera.node.bootstrap.Boot;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.PeerException;
+import dev.cetera.node.spi.Peers;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Has the leader ask all members which release they run, and raise the version of the cluster to the lowest
+/// of them. It is never lowered: members may have used what it allows.
+///
+/// Shared: one round of questions at a time, held by an atomic.
+final class VersionMonitor {
+    /// Between two rounds. Members close a connection that is idle for 5 s, and the next round is to find it
+    /// open.
+    static final long ROUND_NANOS = 4_000_000_000L;
+
+    /// A cluster that is being founded waits no longer than this for those that don't answer: it can't serve
+    /// before it has a version.
+    private static final long FOUNDING_NANOS = 1_000_000_000L;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final long memberId;
+    private final Members members;
+    private final Peers peers;
+    private final Time time;
+    private final Supplier<Status> status;
+    private final Proposer proposer;
+
+    private final AtomicBoolean asking = new AtomicBoolean();
+
+    /// Whether the outcome of the round under way is still to be acted on.
+    private final AtomicBoolean open = new AtomicBoolean();
+
+    /// Whether a new term has come while a round was under way.
+    private final AtomicBoolean again = new AtomicBoolean();
+
+    private volatile long lastNanos;
+
+    /// The membership that the last round was about.
+    private volatile @Nullable Membership asked;
+
+    VersionMonitor(long memberId, Members members, Peers peers, Time time, Supplier<Status> status, Proposer proposer) {
+        this.memberId = memberId;
+        this.members = members;
+        this.peers = peers;
+        this.time = time;
+        this.status = status;
+        this.proposer = proposer;
+        this.lastNanos = time.nanos() - ROUND_NANOS;
+    }
+
+    /// To be called often; a round begins when it is time. It is also time when somebody has come who may be what
+    /// a higher version was waiting for: every member publishes its name when it starts.
+    void check() {
+        if (members.now().version() == null
+                && time.nanos() - lastNanos >= FOUNDING_NANOS
+                && open.compareAndSet(true, false)) {
+            decided(null);
+        }
+        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(asked) && mayRise())) {
+            round();
+        }
+    }
+
+    private boolean mayRise() {
+        var version = members.now().version();
+        return version == null || version.compareTo(Boot.RELEASE.withoutPatch()) < 0;
+    }
+
+    /// A new leader decides at once.
+    void newTerm() {
+        again.set(true);
+        round();
+    }
+
+    private void round() {
+        if (status.get().role() != Role.LEADER || !asking.compareAndSet(false, true)) {
+            return;
+        }
+        again.set(false);
+        lastNanos = time.nanos();
+        open.set(true);
+        var answers = new ArrayList<CompletableFuture<Release>>();
+        var now = members.now();
+        asked = now;
+        for (var member : now.members()) {
+            answers.add(release(member));
+        }
+        var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                .thenRun(() -> {
+                    var decision =
+                            decide(answers.stream().map(CompletableFuture::join).toList(), Boot.RELEASE);
+                    if (open.compareAndSet(true, false)) {
+                        decided(decision);
+                    }
+                })
+                .whenComplete((_, _) -> {
+                    asking.set(false);
+                    if (again.get()) {
+                        round();
+                    }
+                });
+    }
+
+    /// What one member runs.
+    ///
+    /// @param text null when it could not be asked
+    record Release(long member, @Nullable String text) {}
+
+    private CompletableFuture<Release> release(Member member) {
+        if (member.id() == memberId) {
+            return CompletableFuture.completedFuture(new Release(memberId, Boot.RELEASE.text()));
+        }
+        return peers.versions(member).handle((versions, failed) -> {
+            if (versions != null) {
+                return new Release(member.id(), versions.server());
+            }
+            LOG.warning("cannot get the version of member " + MemberId.text(member.id()) + " ("
+                    + PeerException.of(failed).getMessage() + ")");
+            return new Release(member.id(), null);
+        });
+    }
+
+    /// The lowest of the releases, without its patch level; null when one of them is not known.
+    ///
+    /// @param ours what this member runs; it warns of higher ones
+    static @Nullable ClusterVersion decide(List<Release> releases, ClusterVersion ours) {
+        ClusterVersion lowest = null;
+        for (var release : releases) {
+            var text = release.text();
+            if (text == null) {
+                return null;
+            }
+            var version = ClusterVersion.parse(text);
+            if (version == null) {
+                LOG.error("cannot understand the version of member " + MemberId.text(release.member()) + " (" + text
+                        + ")");
+                return null;
+            }
+            if (ours.compareTo(version) < 0) {
+                LOG.warning("the local etcd version " + ours.text() + " is not up-to-date");
+                LOG.warning("member " + MemberId.text(release.member()) + " has a higher version " + text);
+            }
+            if (lowest == null || version.compareTo(lowest) < 0) {
+                lowest = version;
+            }
+        }
+        return lowest == null ? null : lowest.withoutPatch();
+    }
+
+    private void decided(@Nullable ClusterVersion decision) {
+        var current = members.now().version();
+        if (status.get().role() != Role.LEADER) {
+            return;
+        }
+        if (current == null) {
+            var first = decision == null ? ClusterVersion.LOWEST : decision;
+            LOG.info("setting up the initial cluster version to " + first.shortText());
+            propose(first);
+        } else if (decision != null && decision.compareTo(current) > 0) {
+            LOG.info("updating the cluster version from " + current.shortText() + " to " + decision.shortText());
+            propose(decision);
+        }
+    }
+
+    private void propose(ClusterVersion version) {
+        proposer.legacy(id -> Members.setVersion(id, version));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.peer.api;
+
+import org.jspecify.annotations.NullMarked;

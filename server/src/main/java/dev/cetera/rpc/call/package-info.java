@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.rpc.call;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.rpc.interceptor;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,291 @@
+package dev.cetera.rpc.service;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.CodedOutputStream;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.node.Answer;
+import dev.cetera.node.LongAnswer;
+import dev.cetera.node.Node;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.OneRequest;
+import dev.cetera.rpc.call.Patience;
+import dev.cetera.rpc.call.RangeReply;
+import dev.cetera.rpc.interceptor.Callers;
+import dev.cetera.schema.KeyValue;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A range as a stream of partial answers, all of one moment, as etcd 3.7 has it: each but the last holds
+/// key-values alone; the last one also the header, `more` and `count`. Merged they are what Range answers. A
+/// piece is read when the client has taken the one before, so a long list takes little memory on both sides. Who
+/// takes nothing for too long is cut off. Shared.
+final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Chunk> {
+    /// Of key-values in one message, about: well below what clients take by default.
+    static final int CHUNK_BYTES = 256 * 1024;
+
+    private static final Status SORTED =
+            Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
+    private static final Status FILTERED =
+            Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters");
+
+    private final Node node;
+    private final RpcLimits limits;
+    private final KvService service;
+
+    RangeStream(Node node, RpcLimits limits, KvService service) {
+        this.node = node;
+        this.limits = limits;
+        this.service = service;
+    }
+
+    /// A partial answer.
+    ///
+    /// @param end what it ends with, null when there are more to come
+    record Chunk(List<KeyValue> kvs, @Nullable RangeReply end) {
+        static final MethodDescriptor.Marshaller<Chunk> MARSHALLER = new MethodDescriptor.Marshaller<>() {
+            @Override
+            public InputStream stream(Chunk value) {
+                return new ByteArrayInputStream(value.encoded());
+            }
+
+            @Override
+            public Chunk parse(InputStream stream) {
+                throw new IllegalStateException("a server does not read range answers");
+            }
+        };
+
+        /// The one field of a RangeStreamResponse.
+        private static final int RESPONSE_TAG = 1 << 3 | 2;
+
+        byte[] encoded() {
+            try {
+                var partial = new ByteArrayOutputStream();
+                var coded = CodedOutputStream.newInstance(partial);
+                if (end != null) {
+                    end.writeBeginning(coded);
+                }
+                RangeReply.writeList(coded, kvs);
+                if (end != null) {
+                    end.writeEnd(coded);
+                }
+                coded.flush();
+                var message = new ByteArrayOutputStream(partial.size() + 6);
+                var outer = CodedOutputStream.newInstance(message);
+                outer.writeUInt32NoTag(RESPONSE_TAG);
+                outer.writeUInt32NoTag(partial.size());
+                outer.flush();
+                partial.writeTo(message);
+                return message.toByteArray();
+            } catch (IOException impossible) {
+                throw new UncheckedIOException("memory can't be written", impossible);
+            }
+        }
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, Chunk> call, Metadata headers) {
+        call.request(2); // one more than there may be, so that a second one shows
+        return new Exchange(call);
+    }
+
+    private static @Nullable Status refusal(RangeRequest request) {
+        var why = Checks.range(request);
+        if (why != null) {
+            return why.status();
+        }
+        boolean sorted = request.getSortOrder() != RangeRequest.SortOrder.NONE
+                && !(request.getSortOrder() == RangeRequest.SortOrder.ASCEND
+                        && request.getSortTarget() == RangeRequest.SortTarget.KEY);
+        if (sorted) {
+            return SORTED;
+        }
+        boolean filtered = request.getMinModRevision() != 0
+                || request.getMaxModRevision() != 0
+                || request.getMinCreateRevision() != 0
+                || request.getMaxCreateRevision() != 0;
+        return filtered ? FILTERED : null;
+    }
+
+    /// One call. Guarded by itself where the event loop and who reads the pieces meet.
+    private final class Exchange extends OneRequest<RangeRequest, Chunk> implements Answer<RangeReply> {
+        /// Null before there is one, and after the end.
+        @GuardedBy("this")
+        private @Nullable Rest rest;
+
+        /// A piece is being read.
+        @GuardedBy("this")
+        private boolean underWay;
+
+        @GuardedBy("this")
+        private final Patience patience = new Patience(limits.readMillis(), this::giveUp);
+
+        Exchange(ServerCall<InputStream, Chunk> call) {
+            super(call, RangeRequest.parser(), limits.maxMessageBytes());
+        }
+
+        @Override
+        public void begin(RangeRequest parsed) {
+            var why = refusal(parsed);
+            if (why == null) {
+                service.range(node.as(Callers.of(call)), parsed, this);
+            } else {
+                refuse(why);
+            }
+        }
+
+        @Override
+        public void done(RangeReply reply) {
+            var toBeRead = reply.rest();
+            if (call.isCancelled()) {
+                if (toBeRead != null) {
+                    toBeRead.close();
+                }
+                return;
+            }
+            call.sendHeaders(new Metadata());
+            if (toBeRead == null) {
+                var kvs = reply.answer().kvs();
+                send(new Chunk(kvs, reply), listedBytes(kvs));
+                call.close(Status.OK, new Metadata());
+                return;
+            }
+            synchronized (this) {
+                rest = new Rest(reply, toBeRead);
+            }
+            goOn();
+            if (call.isCancelled()) {
+                onCancel(); // it may have been told before there was anything to close
+            }
+        }
+
+        @Override
+        public void onReady() {
+            goOn();
+        }
+
+        @Override
+        public void onCancel() {
+            super.onCancel();
+            Rest over;
+            synchronized (this) {
+                patience.end();
+                over = rest;
+                rest = null;
+            }
+            if (over != null) {
+                over.answer.close();
+            }
+        }
+
+        private void giveUp() {
+            Rest over;
+            synchronized (this) {
+                over = rest;
+                if (over == null || underWay) {
+                    return; // the client has gone, or takes something after all
+                }
+                rest = null;
+            }
+            over.answer.close();
+            call.close(Patience.LOST, new Metadata());
+        }
+
+        /// Has the next piece read if the client has room for it. Whether it has is looked at under the lock,
+        /// and a sign of it comes after it is so: none is missed.
+        private void goOn() {
+            Rest next;
+            synchronized (this) {
+                next = rest;
+                if (next == null || underWay) {
+                    return;
+                }
+                if (!call.isReady()) {
+                    patience.begin();
+                    return;
+                }
+                patience.end();
+                underWay = true;
+            }
+            unsent(0);
+            next.answer.next(CHUNK_BYTES, new Answer<>() {
+                @Override
+                public void done(List<KeyValue> kvs) {
+                    send(next, kvs);
+                }
+
+                @Override
+                public void refused(Refusal why) {
+                    onCancel();
+                    Exchange.this.refused(why);
+                }
+            });
+        }
+
+        private void send(Rest from, List<KeyValue> kvs) {
+            if (kvs.isEmpty()) {
+                onCancel();
+                if (!call.isCancelled()) {
+                    call.close(Patience.LOST, new Metadata());
+                }
+                return;
+            }
+            int bytes = listedBytes(kvs);
+            from.left -= bytes;
+            boolean last = from.left == 0;
+            synchronized (this) {
+                if (rest == null) {
+                    return; // cancelled meanwhile
+                }
+                if (last) {
+                    rest = null;
+                }
+            }
+            send(new Chunk(kvs, last ? from.reply : null), bytes);
+            if (last) {
+                call.close(Status.OK, new Metadata());
+                return;
+            }
+            synchronized (this) {
+                underWay = false; // not before it is sent: a call takes one message at a time
+            }
+            goOn();
+        }
+
+        /// What gRPC gets counts until there is room for the next message.
+        private void send(Chunk chunk, int bytes) {
+            unsent(Math.max(LEAST_BYTES, bytes));
+            call.sendMessage(chunk);
+            if (call.isCancelled()) {
+                unsent(0); // the end may have been told before
+            }
+        }
+
+        private static int listedBytes(List<KeyValue> kvs) {
+            return kvs.stream().mapToInt(KeyValue::listedBytes).sum();
+        }
+    }
+
+    /// What is still to be read for a call. Confined to one reader after the other.
+    private static final class Rest {
+        final RangeReply reply;
+        final LongAnswer answer;
+        long left;
+
+        Rest(RangeReply reply, LongAnswer answer) {
+            this.reply = reply;
+            this.answer = answer;
+            this.left = answer.bytes();
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.rpc.service;
+
+import org.jspecify.annotations.NullMarked;

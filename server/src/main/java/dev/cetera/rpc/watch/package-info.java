@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.rpc.watch;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,193 @@
+package dev.cetera.http.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.apply.Room;
+import dev.cetera.rpc.LocalCalls;
+import io.grpc.HandlerRegistry;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// What a watch holds of the member while its client doesn't read. Everything runs on the test's thread.
+final class UnreadStreamTest {
+    private static final int LONG_BYTES = 300_000;
+    private static final int MESSAGES = 3;
+    private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
+
+    /// Has so many messages for whoever watches.
+    private static final class Watching extends HandlerRegistry {
+        private final WatchResponse message;
+        boolean ended;
+
+        Watching(WatchResponse message) {
+            this.message = message;
+        }
+
+        @Override
+        public ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
+            return ServerMethodDefinition.create(WatchGrpc.getWatchMethod(), (call, _) -> begin(call));
+        }
+
+        private ServerCall.Listener<WatchRequest> begin(ServerCall<WatchRequest, WatchResponse> call) {
+            for (int i = 0; i < MESSAGES; i++) {
+                call.sendMessage(message);
+            }
+            return new ServerCall.Listener<>() {
+                @Override
+                public void onCancel() {
+                    ended = true;
+                }
+            };
+        }
+    }
+
+    private final Watching service = new Watching(
+            WatchResponse.newBuilder().setCancelReason("x".repeat(LONG_BYTES)).build());
+
+    private static EmbeddedChannel connect(HandlerRegistry services, Room room) {
+        var calls = new LocalCalls();
+        calls.serve(services);
+        var channel = new EmbeddedChannel(new Gateway(calls, 1 << 20, 60_000, room).newHandler());
+        channel.freezeTime();
+        return channel;
+    }
+
+    private static void watch(EmbeddedChannel channel) {
+        post(channel, WATCH);
+    }
+
+    private static void post(EmbeddedChannel channel, String text) {
+        var body = Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII);
+        channel.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3beta/watch", body));
+    }
+
+    /// Whether the connection takes more than it has.
+    private static void takesMore(EmbeddedChannel channel, boolean more) {
+        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, more);
+        channel.runPendingTasks();
+    }
+
+    private static void passMinutes(EmbeddedChannel channel, int minutes) {
+        channel.advanceTimeBy(minutes, TimeUnit.MINUTES);
+        channel.runScheduledPendingTasks();
+        channel.runPendingTasks();
+    }
+
+    private static List<String> chunks(EmbeddedChannel channel) {
+        return channel.outboundMessages().stream()
+                .filter(HttpContent.class::isInstance)
+                .map(part -> ((HttpContent) part).content().toString(StandardCharsets.US_ASCII))
+                .toList();
+    }
+
+    @Test
+    void whoReadsNothingHoldsOneMessageAndNotForLong() {
+        var room = new Room(Long.MAX_VALUE);
+        var channel = connect(service, room);
+        takesMore(channel, false);
+        watch(channel);
+        assertThat(chunks(channel).size()).isOne();
+        assertThat(room.taken()).isBetween((long) LONG_BYTES, 2L * LONG_BYTES);
+        passMinutes(channel, 1);
+        assertThat(channel.isOpen()).isTrue(); // it may read slowly
+        passMinutes(channel, 1);
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(service.ended).isTrue();
+        assertThat(room.taken()).isZero();
+    }
+
+    @Test
+    void aStreamThatIsRefusedWhenItHasBegunEnds() {
+        var channel = connect(service, new Room(Long.MAX_VALUE));
+        post(channel, WATCH + " ".repeat(16 << 20));
+        assertThat(service.ended).isTrue();
+        assertThat(String.join("", chunks(channel))).contains("received message larger than max");
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void whoHasReadAllHoldsNothingHoweverLongNothingHappens() {
+        var room = new Room(Long.MAX_VALUE);
+        var channel = connect(service, room);
+        takesMore(channel, false);
+        watch(channel);
+        takesMore(channel, true);
+        assertThat(chunks(channel).size()).isEqualTo(MESSAGES);
+        assertThat(room.taken()).isZero();
+        passMinutes(channel, 60);
+        assertThat(channel.isOpen()).isTrue();
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void aMessageForWhichThereIsNoRoomEndsTheStream() {
+        var channel = connect(service, new Room(LONG_BYTES / 2));
+        watch(channel);
+        assertThat(chunks(channel).getFirst()).contains("answer is too large to be held");
+        assertThat(service.ended).isTrue();
+        channel.finishAndReleaseAll();
+    }
+
+    /// As a web socket's client sends it, with a mask that changes nothing.
+    private static ByteBuf ping(int payload) {
+        return Unpooled.wrappedBuffer(new byte[] {(byte) 0x89, (byte) 0x81, 0, 0, 0, 0, (byte) payload});
+    }
+
+    @Test
+    void ofThePingsOfWhoReadsNothingTheLastIsAnswered() {
+        var channel = connect(service, new Room(Long.MAX_VALUE));
+        channel.pipeline().addFirst(new HttpServerCodec());
+        var upgrade = """
+                GET /v3beta/watch HTTP/1.1
+                Host: localhost
+                Connection: Upgrade
+                Upgrade: websocket
+                Sec-WebSocket-Version: 13
+                Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==
+
+                """.replace("\n", "\r\n");
+        channel.writeInbound(Unpooled.copiedBuffer(upgrade, StandardCharsets.US_ASCII));
+        channel.releaseOutbound();
+        takesMore(channel, false);
+        for (int i = 1; i <= 100; i++) {
+            channel.writeInbound(ping(i));
+        }
+        assertThat(channel.outboundMessages()).isEmpty();
+        takesMore(channel, true);
+        assertThat(channel.outboundMessages())
+                .containsExactly(Unpooled.wrappedBuffer(new byte[] {(byte) 0x8a, 1, 100}));
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void aMessageThatCannotBeWrittenEndsTheConnection() {
+        var field = UnknownFieldSet.Field.newBuilder()
+                .addLengthDelimited(ByteString.EMPTY)
+                .build();
+        var unknown = UnknownFieldSet.newBuilder().addField(1000, field).build();
+        var message = WatchResponse.newBuilder().setUnknownFields(unknown).build();
+        var channel = connect(new Watching(message), new Room(0));
+        assertThatThrownBy(() -> watch(channel)).isInstanceOf(UncheckedIOException.class);
+        assertThat(channel.isOpen()).isFalse();
+    }
+}

@@ -1,0 +1,156 @@
+package dev.cetera.http2;
+
+import com.google.protobuf.MessageLite;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Speaks HTTP/2 frame by frame, as no library would let a test. What it is to send leaves in one write, when it
+/// begins to read. Confined to the test.
+final class FrameClient implements AutoCloseable {
+    private static final int PATIENCE_MILLIS = 30_000;
+
+    /// One that has come; `headers` are empty unless it has some.
+    record Frame(byte type, int flags, int stream, byte[] payload, Http2Headers headers) {
+        boolean ends() {
+            return type == Http2FrameTypes.RST_STREAM || (stream != 0 && (flags & Http2Flags.END_STREAM) != 0);
+        }
+    }
+
+    private final Socket socket;
+    private final DataInputStream in;
+    private final ByteBuf out = Unpooled.buffer();
+    private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
+    private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
+
+    FrameClient(InetSocketAddress server) throws IOException {
+        socket = new Socket(server.getAddress(), server.getPort());
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        in = new DataInputStream(socket.getInputStream());
+        out.writeBytes(Http2CodecUtil.connectionPrefaceBuf());
+        frame(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
+    }
+
+    /// The usual ones of a call.
+    static Http2Headers calling(String method) {
+        return new DefaultHttp2Headers(false)
+                .method("POST")
+                .scheme("http")
+                .path("/etcdserverpb." + method)
+                .authority("member")
+                .add("content-type", "application/grpc")
+                .add("te", "trailers");
+    }
+
+    /// With gRPC's prefix.
+    static byte[] data(MessageLite message) {
+        return ByteBuffer.allocate(5 + message.getSerializedSize())
+                .put((byte) 0)
+                .putInt(message.getSerializedSize())
+                .put(message.toByteArray())
+                .array();
+    }
+
+    void frame(byte type, int flags, int stream, byte[] payload) {
+        out.writeMedium(payload.length)
+                .writeByte(type)
+                .writeByte(flags)
+                .writeInt(stream)
+                .writeBytes(payload);
+    }
+
+    /// A frame whose payload is one number.
+    void frame(byte type, int stream, int number) {
+        frame(type, 0, stream, ByteBuffer.allocate(4).putInt(number).array());
+    }
+
+    void setting(char id, int value) throws Http2Exception {
+        frame(
+                Http2FrameTypes.SETTINGS,
+                0,
+                0,
+                ByteBuffer.allocate(6).putChar(id).putInt(value).array());
+        if (id == Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE) {
+            decoder.maxHeaderTableSize(value);
+        }
+    }
+
+    void headers(int stream, Http2Headers headers, int flags) throws Http2Exception {
+        var block = Unpooled.buffer();
+        encoder.encodeHeaders(stream, headers, block);
+        frame(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS | flags, stream, ByteBufUtil.getBytes(block));
+    }
+
+    /// As most clients make one.
+    void call(int stream, Http2Headers headers, MessageLite request) throws Http2Exception {
+        headers(stream, headers, 0);
+        frame(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, data(request));
+    }
+
+    Frame next() throws IOException, Http2Exception {
+        out.readBytes(socket.getOutputStream(), out.readableBytes());
+        int head = in.readInt();
+        int flags = in.readUnsignedByte();
+        int stream = in.readInt();
+        var payload = in.readNBytes(head >>> 8);
+        var headers = (byte) head == Http2FrameTypes.HEADERS
+                ? decoder.decodeHeaders(stream, Unpooled.wrappedBuffer(payload))
+                : new DefaultHttp2Headers();
+        return new Frame((byte) head, flags, stream, payload, headers);
+    }
+
+    /// The frames of streams, until so many of them have ended.
+    List<Frame> untilEnded(int streams) throws IOException, Http2Exception {
+        var frames = new ArrayList<Frame>();
+        for (int ended = 0; ended < streams; ) {
+            var frame = next();
+            if (frame.stream() != 0) {
+                frames.add(frame);
+                ended += frame.ends() ? 1 : 0;
+            }
+        }
+        return frames;
+    }
+
+    /// The frames of one stream until it has ended; those of others are passed over.
+    List<Frame> answer(int stream) throws IOException, Http2Exception {
+        var frames = new ArrayList<Frame>();
+        while (frames.isEmpty() || !frames.getLast().ends()) {
+            var frame = next();
+            if (frame.stream() == stream) {
+                frames.add(frame);
+            }
+        }
+        return frames;
+    }
+
+    /// All frames until a ping is answered: the server has read by then what was sent before.
+    List<Frame> untilPinged() throws IOException, Http2Exception {
+        frame(Http2FrameTypes.PING, 0, 0, new byte[8]);
+        var frames = new ArrayList<Frame>();
+        for (var frame = next(); frame.type() != Http2FrameTypes.PING || frame.flags() == 0; frame = next()) {
+            frames.add(frame);
+        }
+        return frames;
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

@@ -1,0 +1,579 @@
+package dev.cetera.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.cluster.Member;
+import dev.cetera.config.Config.KeepAlive;
+import dev.cetera.embed.RunningMember;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.logs.LogLines;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.net.BindFailure;
+import dev.cetera.net.Connections;
+import dev.cetera.net.Guard;
+import dev.cetera.net.PortTimes;
+import dev.cetera.net.Transport;
+import dev.cetera.testkit.Await;
+import io.grpc.InternalChannelz;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.DefaultChannelId;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.group.ChannelGroupFuture;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ClientPortTest {
+    private TestServer server;
+    private HttpClient http;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new TestServer();
+        http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    }
+
+    @Test
+    void whoStillWaitsWhenThePortClosesIsToldThatTheConnectionIsGone() {
+        server.node.silent = true;
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var answer = KVGrpc.newFutureStub(server.channel()).put(put);
+        Await.await("the put is under way", Duration.ofSeconds(10), () -> !server.node.seen.isEmpty());
+        server.port.close();
+        var told = catchThrowableOfType(ExecutionException.class, () -> answer.get(10, TimeUnit.SECONDS));
+        assertThat(Status.fromThrowable(told).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+
+    /// What shows that it is gRPC may be read from a connection only when the others have been cut off.
+    @Test
+    void whoBecomesGrpcWhileThePortClosesIsCutOffToo() {
+        var early = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
+        var late = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
+        var connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE) {
+            @Override
+            public ChannelGroupFuture newCloseFuture() {
+                if (early.isOpen()) {
+                    add(late);
+                }
+                var closed = super.newCloseFuture();
+                early.runPendingTasks();
+                late.runPendingTasks();
+                return closed;
+            }
+        };
+        connections.add(early);
+        assertThat(CompletableFuture.runAsync(() -> Connections.abortAll(connections)))
+                .succeedsWithin(Duration.ofSeconds(20));
+        assertThat(late.isOpen()).isFalse();
+    }
+
+    /// gRPC keeps each of its servers until it is shut down, and an application may try again every second.
+    @Test
+    void anAddressInUseLeavesNoServerBehind() {
+        var before = InternalChannelz.instance().getServers(0, 1000).servers;
+        var taken = List.of(new DualPort.Address(server.address(), "taken"));
+        try (var transport = Transport.best()) {
+            assertThatThrownBy(() -> DualPort.forClients(
+                            transport,
+                            taken,
+                            1000,
+                            new KeepAlive(0, 0, 0),
+                            server.metrics,
+                            List::of,
+                            PortTimes.DEFAULT))
+                    .isInstanceOf(BindFailure.class);
+        }
+        assertThat(InternalChannelz.instance().getServers(0, 1000).servers).isSubsetOf(before);
+    }
+
+    @AfterEach
+    void stop() {
+        http.close();
+        server.close();
+    }
+
+    private HttpResponse<String> send(String method, String path, String body) throws Exception {
+        var uri = URI.create("http://127.0.0.1:" + server.address().getPort() + path);
+        return http.send(
+                HttpRequest.newBuilder(uri)
+                        .method(method, BodyPublishers.ofString(body))
+                        .build(),
+                BodyHandlers.ofString());
+    }
+
+    private HttpResponse<String> get(String path) throws Exception {
+        return send("GET", path, "");
+    }
+
+    /// What comes back on a raw connection until the server closes it.
+    private String raw(byte[]... pieces) throws IOException {
+        try (var socket =
+                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+            socket.setSoTimeout(10_000);
+            socket.setTcpNoDelay(true);
+            for (var piece : pieces) {
+                socket.getOutputStream().write(piece);
+                socket.getOutputStream().flush();
+            }
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+        }
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    @Test
+    void grpcAndHttpShareThePort() throws Exception {
+        KVGrpc.newBlockingStub(server.channel())
+                .put(PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("a"))
+                        .build());
+        var version = get("/version");
+        assertThat(version.body()).isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}");
+        assertThat(version.headers().firstValue("content-type")).contains("application/json");
+    }
+
+    @Test
+    void healthIsTrueOnlyWithoutAlarmsAndWithALeader() throws Exception {
+        assertThat(get("/health").body()).isEqualTo("{\"health\":\"true\"}");
+        assertThat(send("POST", "/health", "").statusCode()).isEqualTo(405);
+        server.node.leader = false;
+        assertUnhealthy(get("/health"));
+        server.node.leader = true;
+        server.node.alarms.add(AlarmMember.newBuilder()
+                .setMemberID(1)
+                .setAlarm(AlarmType.NOSPACE)
+                .build());
+        assertUnhealthy(get("/health"));
+        server.node.alarms.clear();
+        server.node.silent = true;
+        assertUnhealthy(get("/health"));
+        assertThat(server.metrics.server.healthFailures.value()).isEqualTo(3);
+    }
+
+    /// Kubernetes ends whoever is not; without a quorum that would be all that are left.
+    @Test
+    void aMemberIsAliveWithoutTheOthers() throws Exception {
+        server.node.leader = false;
+        server.node.behind = true;
+        assertUnhealthy(get("/health?exclude=NOSPACE&serializable=false"));
+        assertThat(get("/health?exclude=NOSPACE&serializable=true").body()).isEqualTo("{\"health\":\"true\"}");
+        assertThat(get("/livez").body()).isEqualTo("ok\n");
+        assertThat(get("/livez?verbose").body()).isEqualTo("[+]serializable_read ok\nok\n");
+        assertThat(send("POST", "/livez", "").statusCode()).isEqualTo(405);
+    }
+
+    @Test
+    void aMemberIsReadyWhileItsDataIsWholeAndItReadsWhatIsCommitted() throws Exception {
+        assertThat(get("/readyz").body()).isEqualTo("ok\n");
+        server.node.behind = true;
+        var behind = get("/readyz");
+        assertThat(behind.statusCode()).isEqualTo(503);
+        assertThat(behind.body()).isEqualTo("""
+                [+]data_corruption ok
+                [+]serializable_read ok
+                [-]linearizable_read failed: etcdserver: request timed out
+
+                """);
+        server.node.alarms.add(
+                AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).build());
+        assertThat(get("/readyz?exclude=linearizable_read").body())
+                .startsWith("[-]data_corruption failed: alarm activated: CORRUPT\n");
+        assertThat(get("/readyz?exclude=linearizable_read&exclude=data_corruption")
+                        .statusCode())
+                .isEqualTo(200);
+    }
+
+    @Test
+    void whyAMemberIsNotHealthyIsSaidInEtcdsWords() throws Exception {
+        try (var log = new LogLines("etcdserver/api/etcdhttp")) {
+            server.node.leader = false;
+            assertUnhealthy(get("/health"));
+            server.node.leader = true;
+            server.node.silent = true;
+            assertUnhealthy(get("/health"));
+            assertThat(log.lines)
+                    .containsExactly(
+                            "/health error; no leader (status code 503)",
+                            "/health error; QGET failed etcdserver: request timed out (status code 503)");
+        }
+    }
+
+    @Test
+    void aQueryThatCannotBeReadSaysNothing() throws Exception {
+        assertThat(raw(ascii("GET /health?exclude=% HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")))
+                .startsWith("HTTP/1.1 200 OK");
+    }
+
+    private static void assertUnhealthy(HttpResponse<String> response) {
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.body()).isEqualTo("{\"health\":\"false\"}\n");
+    }
+
+    @Test
+    void metricsComeAsText() throws Exception {
+        var metrics = get("/metrics");
+        assertThat(metrics.headers().firstValue("content-type")).contains("text/plain; version=0.0.4; charset=utf-8");
+        assertThat(metrics.body())
+                .contains("# TYPE etcd_server_proposals_committed_total gauge\n")
+                .contains("# TYPE etcd_server_health_success counter\n")
+                .contains("etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 0\n")
+                .contains("etcd_server_version{server_version=\"3.3.27\"} 1\n")
+                .contains("process_resident_memory_bytes ");
+    }
+
+    @Test
+    void clientsOfTheLegacyApiAreSentOnToOtherMembers() throws Exception {
+        assertThat(get("/v2/members").statusCode()).isEqualTo(404);
+        var other = new Member(2, List.of("http://q"), "s2", List.of("http://d"), false);
+        server.node.members = List.of(server.node.members.getFirst(), other);
+        assertThat(get("/v2/members").statusCode()).isEqualTo(503);
+    }
+
+    @Test
+    void otherPathsAreNotFound() throws Exception {
+        var nothing = get("/nope?x=1");
+        assertThat(nothing.statusCode()).isEqualTo(404);
+        assertThat(nothing.body()).isEqualTo("404 page not found\n");
+        assertThat(get("/debug/vars").body()).contains("\"cmdline\"").contains("\"raft.status\"");
+        assertThat(get("/debug/pprof/").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void theLogLevelIsSetOverHttp() throws Exception {
+        for (var level :
+                List.of("{\"Level\":\"debug\"}", "{\"level\":\"INFO\"}", "{\"x\":[1],\"LEVEL\":\"i\"} and more")) {
+            assertThat(send("PUT", "/config/local/log", level).statusCode())
+                    .as(level)
+                    .isEqualTo(204);
+        }
+        assertThat(send("PUT", "/config/local/log", "{\"Level\":\"bad\"}").body())
+                .isEqualTo("{\"message\":\"Invalid log level bad\"}");
+        for (var nothing : List.of("{}", "null", "{\"Level\":null}")) {
+            assertThat(send("PUT", "/config/local/log", nothing).body())
+                    .as(nothing)
+                    .isEqualTo("{\"message\":\"Invalid log level \"}");
+        }
+        for (var other : List.of("nonsense", "", "[]", "{\"Level\":4}", "{\"Level\":\"info\"")) {
+            assertThat(send("PUT", "/config/local/log", other).body())
+                    .as(other)
+                    .isEqualTo("{\"message\":\"Invalid json body\"}");
+        }
+        assertThat(get("/config/local/log").headers().firstValue("allow")).contains("PUT");
+    }
+
+    private String page(String target) throws IOException {
+        return raw(ascii("GET " + target + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+    }
+
+    @Test
+    void aPathIsTheSameHoweverItIsWritten() throws Exception {
+        for (var target : List.of("/version", "/%76ersion", "http://x:2379/version?a=b")) {
+            assertThat(page(target)).as(target).startsWith("HTTP/1.1 200 OK").contains("etcdcluster");
+        }
+        assertThat(page("/version%3Fa=b")).startsWith("HTTP/1.1 404 ");
+        assertThat(page("/version%7")).startsWith("HTTP/1.1 400 ");
+    }
+
+    @Test
+    void aPathThatIsNotCleanLeadsToTheCleanOne() throws Exception {
+        for (var path : List.of("//version", "/./version", "/x/../version", "/%2E/version", "/..//version")) {
+            assertThat(page(path + "?a=b&c"))
+                    .as(path)
+                    .startsWith("HTTP/1.1 301 Moved Permanently\r\n")
+                    .contains("\r\nLocation: /version?a=b&c\r\n")
+                    .endsWith("\r\n\r\n<a href=\"/version?a=b&amp;c\">Moved Permanently</a>.\n\n");
+        }
+        assertThat(page("///other.example/")).contains("\r\nLocation: /other.example/\r\n");
+        assertThat(page("//%5Cother.example")).contains("\r\nLocation: /%5Cother.example\r\n");
+    }
+
+    /// Of two hosts one could be judged, and the other one be meant.
+    @Test
+    void aRequestNamesOneHost() throws Exception {
+        var ask = "GET /version HTTP/1.1\r\nConnection: close\r\n";
+        assertThat(raw(ascii(ask + "Host: a\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
+        assertThat(raw(ascii(ask + "Host: a\r\nHost: b\r\n\r\n"))).startsWith("HTTP/1.1 400 ");
+        assertThat(raw(ascii(ask + "\r\n"))).startsWith("HTTP/1.1 400 ");
+        assertThat(raw(ascii("GET /version HTTP/1.0\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
+    }
+
+    @Test
+    void requestsBehindEachOtherAreAnsweredInOrder() throws Exception {
+        var answer = raw(
+                ascii(
+                        "GET /health HTTP/1.1\r\nHost: x\r\n\r\nGET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+        assertThat(answer.indexOf("{\"health\":\"true\"}")).isPositive().isLessThan(answer.indexOf("etcdcluster"));
+    }
+
+    @Test
+    void aRequestInPiecesIsStillARequest() throws Exception {
+        var answer = raw(ascii("G"), ascii("ET /version HTTP/1.0\r\n"), ascii("\r\n"));
+        assertThat(answer).startsWith("HTTP/1.1 200 OK").contains("etcdserver");
+    }
+
+    @Test
+    void metadataThatProxiesLetThroughIsTaken() {
+        var metadata = new Metadata();
+        metadata.put(Metadata.Key.of("x", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(60 << 10));
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        assertThat(KVGrpc.newBlockingStub(server.channel())
+                        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata))
+                        .put(put))
+                .isNotNull();
+    }
+
+    @Test
+    void aCompressedRequestIsRefusedAsByEtcd() {
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var compressing = KVGrpc.newBlockingStub(server.channel()).withCompression("gzip");
+        var refused = catchThrowableOfType(StatusRuntimeException.class, () -> compressing.put(put));
+        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
+    }
+
+    @Test
+    void aPrefaceThatTurnsIntoSomethingElseIsRefused() throws Exception {
+        assertThat(raw(ascii("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n")))
+                .startsWith("HTTP/1.1 404 ")
+                .contains("HTTP/1.1 400 Bad Request");
+    }
+
+    @Test
+    void aPrefaceInPiecesIsGrpc() throws Exception {
+        var settings = new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0};
+        try (var socket =
+                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+            socket.setSoTimeout(10_000);
+            for (byte one : ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")) {
+                socket.getOutputStream().write(one);
+                socket.getOutputStream().flush();
+            }
+            socket.getOutputStream().write(settings);
+            var frame = socket.getInputStream().readNBytes(9);
+            assertThat(frame[3]).isEqualTo((byte) 4); // the server's own SETTINGS
+        }
+    }
+
+    @Test
+    void aSilentConnectionIsProbedEveryHalfMinute() throws Exception {
+        var connected = new CompletableFuture<Channel>();
+        var front = new ChannelInboundHandlerAdapter() {
+            @Override
+            public void handlerAdded(ChannelHandlerContext ctx) {
+                connected.complete(ctx.channel());
+            }
+        };
+        try (var probing = new TestServer(PortTimes.DEFAULT, Guard.NONE, () -> List.of(front));
+                var socket = new Socket(
+                        InetAddress.getLoopbackAddress(), probing.address().getPort())) {
+            socket.getOutputStream().write(ascii("GET /version HTTP/1.1\r\nHost: x\r\n\r\n"));
+            var config = connected.get(10, TimeUnit.SECONDS).config();
+            assertThat(config.getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
+            for (var option : Transport.probing()) {
+                assertThat(config.getOption(option)).as("%s", option).isEqualTo(30);
+            }
+        }
+    }
+
+    @Test
+    void garbageIsRefused() throws Exception {
+        assertThat(raw(new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3, '\r', '\n', '\r', '\n'}))
+                .startsWith("HTTP/1.1 400 Bad Request");
+    }
+
+    @Test
+    void headersHaveALimit() throws Exception {
+        var answer = raw(ascii("GET / HTTP/1.1\r\nX: " + "x".repeat(20_000) + "\r\n\r\n"));
+        assertThat(answer).startsWith("HTTP/1.1 431 ");
+    }
+
+    @Test
+    void whoSaysNothingOrTooLittleIsCutOff() throws Exception {
+        server.close();
+        server = new TestServer(new PortTimes(300, 300, 300));
+        assertThat(raw()).isEmpty();
+        assertThat(raw(ascii("PRI * HT"))).isEmpty();
+        assertThat(raw(ascii("GET / HTTP/1.1\r\nX-"))).isEmpty();
+    }
+
+    @Test
+    void whoSaysNothingToAPortForMetricsIsCutOff() throws Exception {
+        try (var transport = Transport.best();
+                var port = HttpPort.bind(
+                        transport,
+                        new DualPort.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0"),
+                        new PortTimes(300, 60_000, 60_000))) {
+            port.serve(OpsRoutes.client(server.node, server.metrics, _ -> {}));
+            try (var socket = new Socket()) {
+                socket.setSoTimeout(30_000);
+                socket.connect(port.address());
+                assertThat(socket.getInputStream().read()).isEqualTo(-1);
+            }
+        }
+    }
+
+    /// An HTTP/2 frame.
+    private static byte[] frame(int type, int flags, int stream, byte[] content) {
+        return ByteBuffer.allocate(9 + content.length)
+                .putInt(content.length << 8 | type)
+                .put((byte) flags)
+                .putInt(stream)
+                .put(content)
+                .array();
+    }
+
+    private static byte[] http2(byte[]... frames) {
+        var all = new ByteArrayOutputStream();
+        all.writeBytes(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+        all.writeBytes(frame(4, 0, 0, new byte[0]));
+        for (var frame : frames) {
+            all.writeBytes(frame);
+        }
+        return all.toByteArray();
+    }
+
+    /// The headers of a call.
+    private static byte[] call(String method) {
+        var headers = new ByteArrayOutputStream();
+        header(headers, ":method", "POST");
+        header(headers, ":scheme", "http");
+        header(headers, ":path", "/etcdserverpb." + method);
+        header(headers, "content-type", "application/grpc");
+        header(headers, "te", "trailers");
+        return headers.toByteArray();
+    }
+
+    @Test
+    void aClientThatGivesUpCallsAllTheTimeIsCutOff() throws Exception {
+        var headers = call("KV/Range");
+        var cancel = new byte[] {0, 0, 0, 8};
+        var frames = new ArrayList<byte[]>();
+        for (int i = 0; i <= 10_000; i++) {
+            frames.add(frame(1, 4, 2 * i + 1, headers));
+            frames.add(frame(3, 0, 2 * i + 1, cancel));
+        }
+        assertThat(raw(http2(frames.toArray(byte[][]::new)))).contains("\0\0\0\u000b");
+    }
+
+    /// In full, as any table of headers allows.
+    private static void header(ByteArrayOutputStream to, String name, String value) {
+        to.write(0);
+        to.write(name.length());
+        to.writeBytes(ascii(name));
+        to.write(value.length());
+        to.writeBytes(ascii(value));
+    }
+
+    /// Some clients take a frame for a message.
+    @Test
+    void eachMessageOfAWatchHasAFrameOfItsOwn(@TempDir Path dir) throws Exception {
+        var key = ByteString.copyFromUtf8("a");
+        var request = WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
+                .build()
+                .toByteArray();
+        var create = ByteBuffer.allocate(5 + request.length)
+                .put((byte) 0)
+                .putInt(request.length)
+                .put(request)
+                .array();
+        try (var member = new RunningMember(dir);
+                var socket = member.connect()) {
+            var in = new DataInputStream(socket.getInputStream());
+            socket.getOutputStream()
+                    .write(http2(frame(1, 4, 1, call("Watch/Watch")), frame(0, 0, 1, create), frame(0, 0, 1, create)));
+            assertThat(nextMessage(in).getCreated()).isTrue();
+            assertThat(nextMessage(in).getCreated()).isTrue();
+            KVGrpc.newBlockingStub(member.channel())
+                    .put(PutRequest.newBuilder().setKey(key).build());
+            assertThat(nextMessage(in).getEventsCount()).isOne();
+            assertThat(nextMessage(in).getEventsCount()).isOne();
+        }
+    }
+
+    /// What the next frame with data has, and nothing else in it.
+    private static WatchResponse nextMessage(DataInputStream in) throws IOException {
+        while (true) {
+            int lengthAndType = in.readInt();
+            in.skipNBytes(5);
+            var content = in.readNBytes(lengthAndType >>> 8);
+            if ((lengthAndType & 0xff) == 0) {
+                assertThat(ByteBuffer.wrap(content).getInt(1)).isEqualTo(content.length - 5);
+                return WatchResponse.parseFrom(ByteString.copyFrom(content, 5, content.length - 5));
+            }
+        }
+    }
+
+    @Test
+    void aClientThatChangesItsSettingsAllTheTimeIsCutOff() throws Exception {
+        var settings = frame(4, 0, 0, new byte[0]);
+        var frames = Collections.nCopies(10_000, settings).toArray(byte[][]::new);
+        assertThat(raw(http2(frames))).contains("settings change all the time");
+    }
+
+    @Test
+    void anAddressInUseIsSaidAsGoSaysIt() {
+        var address = new DualPort.Address(server.address(), "127.0.0.1:2379");
+        try (var transport = Transport.best()) {
+            var failure = catchThrowableOfType(
+                    BindFailure.class,
+                    () -> DualPort.forClients(
+                            transport,
+                            List.of(address),
+                            1000,
+                            new KeepAlive(0, 0, 0),
+                            new Metrics(Metrics.Detail.BASIC),
+                            List::of,
+                            PortTimes.DEFAULT));
+            assertThat(failure).hasMessage("listen tcp 127.0.0.1:2379: bind: address already in use");
+            var plain = catchThrowableOfType(
+                    BindFailure.class,
+                    () -> HttpPort.bind(
+                            transport, new DualPort.Address(server.address(), "127.0.0.1:2380"), PortTimes.DEFAULT));
+            assertThat(plain).hasMessage("listen tcp 127.0.0.1:2380: bind: address already in use");
+        }
+    }
+}

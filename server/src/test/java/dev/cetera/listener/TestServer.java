@@ -1,0 +1,106 @@
+package dev.cetera.listener;
+
+import dev.cetera.config.Config.KeepAlive;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.net.BindFailure;
+import dev.cetera.net.Guard;
+import dev.cetera.net.PortTimes;
+import dev.cetera.net.Transport;
+import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.service.Services;
+import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.ChannelHandler;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// The real port on a free address, in front of a [FakeNode].
+public final class TestServer implements AutoCloseable {
+    public static final RpcLimits LIMITS = new RpcLimits(4, 1000);
+
+    public final FakeNode node = new FakeNode();
+    public final Metrics metrics = new Metrics(Metrics.Detail.WITH_DURATIONS);
+    public final DualPort port;
+    public final Services services;
+    private final Transport transport = Transport.best();
+    private final ManagedChannel channel;
+
+    public TestServer() throws BindFailure {
+        this(PortTimes.DEFAULT);
+    }
+
+    public TestServer(PortTimes times) throws BindFailure {
+        this(times, Guard.NONE);
+    }
+
+    public TestServer(PortTimes times, Guard guard) throws BindFailure {
+        this(times, guard, List::of, List.of(), LIMITS);
+    }
+
+    /// @param front makes the handlers before the pages
+    public TestServer(PortTimes times, Guard guard, Supplier<List<ChannelHandler>> front) throws BindFailure {
+        this(times, guard, front, List.of(), LIMITS);
+    }
+
+    /// Serves others beside those that the node is behind.
+    public TestServer(PortTimes times, List<ServerServiceDefinition> others) throws BindFailure {
+        this(times, Guard.NONE, List::of, others, LIMITS);
+    }
+
+    /// Takes requests of another size than most tests need.
+    public TestServer(RpcLimits limits) throws BindFailure {
+        this(PortTimes.DEFAULT, Guard.NONE, List::of, List.of(), limits);
+    }
+
+    private TestServer(
+            PortTimes times,
+            Guard guard,
+            Supplier<List<ChannelHandler>> front,
+            List<ServerServiceDefinition> others,
+            RpcLimits limits)
+            throws BindFailure {
+        port = DualPort.forClients(
+                transport,
+                List.of(new DualPort.Address(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", guard)),
+                limits.maxMessageBytes(),
+                new KeepAlive(5_000_000_000L, 7_200_000_000_000L, 20_000_000_000L),
+                metrics,
+                front,
+                times);
+        services = new Services(node, limits, metrics, others);
+        port.serve(services, OpsRoutes.client(node, metrics, _ -> {}));
+        channel = NettyChannelBuilder.forAddress(address()).usePlaintext().build();
+    }
+
+    public InetSocketAddress address() {
+        return port.addresses().getFirst();
+    }
+
+    public ManagedChannel channel() {
+        return channel;
+    }
+
+    /// As if clients of other ports had left so many bytes of answers unread.
+    public void leaveUnsentElsewhere(long bytes) {
+        transport.unsent().addAndGet(bytes);
+    }
+
+    /// What is in memory for clients that don't read, as far as it is counted for all of them together.
+    public long unsent() {
+        return transport.unsent().get();
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        port.close();
+        transport.close();
+        node.close();
+    }
+}

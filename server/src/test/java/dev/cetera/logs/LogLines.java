@@ -1,0 +1,33 @@
+package dev.cetera.logs;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/// What is logged under one name while this is open. Shared.
+public final class LogLines extends Handler implements AutoCloseable {
+    public final List<String> lines = new CopyOnWriteArrayList<>();
+    private final Logger logger;
+
+    public LogLines(String name) {
+        logger = Logger.getLogger(name);
+        logger.addHandler(this);
+        setLevel(Level.ALL);
+    }
+
+    @Override
+    public void publish(LogRecord line) {
+        lines.add(line.getMessage());
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {
+        logger.removeHandler(this);
+    }
+}

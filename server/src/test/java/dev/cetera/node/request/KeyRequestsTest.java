@@ -1,0 +1,285 @@
+package dev.cetera.node.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.logs.LogLines;
+import dev.cetera.node.Caller;
+import dev.cetera.node.LongAnswer;
+import dev.cetera.node.LongWork;
+import dev.cetera.node.RangeAnswer;
+import dev.cetera.node.engine.HandTurned;
+import dev.cetera.node.engine.HandTurned.Kept;
+import dev.cetera.node.engine.Several;
+import dev.cetera.node.spi.Meters;
+import dev.cetera.schema.KeyValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/// What becomes of a request before it is in the log.
+class KeyRequestsTest {
+    private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+    /// Puts the key and reads it at a revision.
+    private static TxnRequest.Builder txn(long revision, long lease) {
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder().setKey(KEY).setLease(lease)))
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestRange(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
+    }
+
+    private static Kept<TxnResponse> ask(HandTurned member, TxnRequest.Builder request) throws Exception {
+        var desk = new Desk(member.engine, new LongWork(Runnable::run, member.fatal::add));
+        var kept = new Kept<TxnResponse>();
+        desk.txn(request.build(), kept);
+        member.settle();
+        assertThat(member.fatal).isEmpty();
+        return kept;
+    }
+
+    /// Go members would leave out the range, and make the change.
+    @Test
+    void aTransactionThatReadsWhatCannotBeReadIsNotProposed() throws Exception {
+        try (var member = HandTurned.started(new FakeDisk(1))) {
+            member.put("key", "1");
+            member.put("key", "2");
+            member.compact(3);
+            member.settle();
+            long applied = member.engine.appliedIndex();
+
+            assertThat(ask(member, txn(2, 0)).refusals).containsExactly(Refusal.COMPACTED);
+            assertThat(ask(member, txn(4, 0)).refusals).containsExactly(Refusal.FUTURE_REVISION);
+            assertThat(member.engine.appliedIndex()).isEqualTo(applied);
+
+            assertThat(ask(member, txn(4, 9)).refusals)
+                    .as("what is wrong with a put comes first")
+                    .containsExactly(Refusal.LEASE_NOT_FOUND);
+            assertThat(ask(member, txn(3, 0)).values)
+                    .singleElement()
+                    .satisfies(
+                            done -> assertThat(done.getHeader().getRevision()).isEqualTo(4));
+        }
+    }
+
+    private static DeleteRangeRequest.Builder deletion(String from, String end) {
+        return DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(from))
+                .setRangeEnd(ByteString.copyFromUtf8(end));
+    }
+
+    private static RequestOp op(DeleteRangeRequest.Builder deletion) {
+        return RequestOp.newBuilder().setRequestDeleteRange(deletion).build();
+    }
+
+    /// Each takes memory until the file has it, on every member.
+    @Test
+    void aDeletionOfTooManyKeysIsNotProposed() throws Exception {
+        try (var member = HandTurned.started(new FakeDisk(1))) {
+            for (char key = 'a'; key <= 'k'; key++) {
+                member.put(String.valueOf(key), "1");
+            }
+            member.settle();
+            long applied = member.engine.appliedIndex();
+            var machine = member.engine.machine();
+            var work = new LongWork(Runnable::run, member.fatal::add);
+            var keys = new KeyRequests(machine, new Requests(member.engine), work, member.time(), Meters.NONE, 10);
+            var door = new Door(machine, new Caller.Nobody());
+            var deleted = new Kept<DeleteRangeResponse>();
+            var done = new Kept<TxnResponse>();
+            var half = op(deletion("a", "f"));
+            var rest = op(deletion("f", "z"));
+
+            keys.deleteRange(door, deletion("a", "z").build(), deleted);
+            keys.txn(
+                    door,
+                    TxnRequest.newBuilder().addSuccess(half).addSuccess(rest).build(),
+                    done);
+            var nested = TxnRequest.newBuilder().addFailure(rest);
+            keys.txn(
+                    door,
+                    TxnRequest.newBuilder()
+                            .addSuccess(half)
+                            .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                            .build(),
+                    done);
+            member.settle();
+            assertThat(deleted.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
+            assertThat(done.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE, Refusal.REQUEST_TOO_LARGE);
+            assertThat(member.engine.appliedIndex()).isEqualTo(applied);
+
+            keys.deleteRange(door, deletion("b", "z").build(), deleted);
+            member.settle();
+            assertThat(deleted.values)
+                    .singleElement()
+                    .satisfies(answer -> assertThat(answer.getDeleted()).isEqualTo(10));
+            assertThat(member.fatal).isEmpty();
+        }
+    }
+
+    /// It is what "create unless it is there" looks like in JSON.
+    @Test
+    void aComparisonWithNothingIsProposedAsOneWithZero() {
+        var version = Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.VERSION);
+        var value = Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.VALUE);
+        var whole = TxnRequest.newBuilder()
+                .addCompare(version.clone().setVersion(0))
+                .addCompare(value.clone().setValue(ByteString.EMPTY))
+                .addCompare(version.clone().setVersion(3))
+                .build();
+        var partly = whole.toBuilder().setCompare(0, version).setCompare(1, value);
+        assertThat(KeyRequests.spelledOut(partly.build())).isEqualTo(whole).isNotEqualTo(partly.build());
+        assertThat(KeyRequests.spelledOut(whole)).isSameAs(whole);
+        var mistaken = whole.toBuilder().setCompare(0, version.clone().setCreateRevision(5));
+        assertThat(KeyRequests.spelledOut(mistaken.build())).isEqualTo(whole);
+    }
+
+    private static RangeRequest.Builder list(long limit) {
+        return RangeRequest.newBuilder()
+                .setKey(KEY)
+                .setRangeEnd(ByteString.copyFromUtf8("l"))
+                .setLimit(limit);
+    }
+
+    /// Whether a range is answered before any worker has run.
+    private static boolean isReadInPlace(HandTurned member, RangeRequest.Builder request) throws Exception {
+        var workers = new ArrayList<Runnable>();
+        var desk = new Desk(member.engine, new LongWork(workers::add, member.fatal::add));
+        var kept = new Kept<RangeAnswer>();
+        desk.range(request.build(), kept);
+        boolean inPlace = !kept.isOpen();
+        workers.forEach(Runnable::run);
+        assertThat(kept.values).hasSize(1);
+        assertThat(member.fatal).isEmpty();
+        return inPlace;
+    }
+
+    /// Asks for something that waits for a worker.
+    private static void askSlowly(HandTurned member, Consumer<Desk> asks) {
+        var workers = new ArrayList<Runnable>();
+        asks.accept(new Desk(member.engine, new LongWork(workers::add, member.fatal::add)));
+        member.pass(150);
+        workers.forEach(Runnable::run);
+        assertThat(member.fatal).isEmpty();
+    }
+
+    @Test
+    void slowReadsAreToldOfWhateverBecomesOfThem() throws Exception {
+        try (var member = HandTurned.started(new FakeDisk(1));
+                var log = new LogLines("etcdserver")) {
+            member.put("key", "1");
+            member.settle();
+            var txn = TxnRequest.newBuilder()
+                    .addSuccess(RequestOp.newBuilder().setRequestRange(list(0)))
+                    .build();
+            askSlowly(member, desk -> desk.range(list(0).build(), new Kept<>()));
+            askSlowly(member, desk -> desk.range(list(0).setRevision(9).build(), new Kept<>()));
+            askSlowly(member, desk -> desk.txn(txn, new Kept<>()));
+            var range = "key:\\\"key\\\" range_end:\\\"l\\\" ";
+            var end = "\" took too long (150ms) to execute";
+            assertThat(log.lines).hasSize(3);
+            assertThat(log.lines.get(0))
+                    .isEqualTo("read-only range request \"" + range + "\" with result \"range_response_count:1 size:22"
+                            + end);
+            assertThat(log.lines.get(1))
+                    .isEqualTo("read-only range request \"" + range + "revision:9 \" with result \"error:"
+                            + Refusal.FUTURE_REVISION.text() + end);
+            assertThat(log.lines.get(2))
+                    .startsWith("read-only range request \"success:<request_range:<" + range
+                            + "> > \" with result \"responses:<range_response_count:1> size:")
+                    .endsWith(end);
+        }
+    }
+
+    /// Whoever asks may do so on the thread that also sends the heartbeats.
+    @Test
+    void onlyWhatSurelyIsSmallIsReadWhereItIsAskedFor() throws Exception {
+        try (var member = HandTurned.started(new FakeDisk(1))) {
+            member.put("key", "1");
+            member.settle();
+
+            assertThat(isReadInPlace(member, RangeRequest.newBuilder().setKey(KEY)))
+                    .isTrue();
+            assertThat(isReadInPlace(
+                            member, RangeRequest.newBuilder().setKey(KEY).setRevision(2)))
+                    .isTrue();
+            assertThat(isReadInPlace(member, list(0).setCountOnly(true))).isTrue();
+            assertThat(isReadInPlace(member, list(16))).isTrue();
+
+            assertThat(isReadInPlace(member, list(17))).isFalse();
+            assertThat(isReadInPlace(member, list(0))).isFalse();
+            assertThat(isReadInPlace(member, list(1).setRevision(2))).isFalse();
+            assertThat(isReadInPlace(member, list(0).setRevision(2).setCountOnly(true)))
+                    .isFalse();
+        }
+    }
+
+    private static int readsOn(LongAnswer list) {
+        var piece = new Kept<List<KeyValue>>();
+        list.next(1, piece);
+        return piece.values.getFirst().size();
+    }
+
+    /// Meanwhile the file can't use pages again, or others lack the memory that a sorted list takes.
+    @Test
+    void aLongListEndsForWhomeverReadsItTooSlowly() throws Exception {
+        try (var member = HandTurned.started(new FakeDisk(1))) {
+            for (int i = 0; i < 5; i++) {
+                member.put("key" + i, "v".repeat(100_000));
+            }
+            member.settle();
+            var desk = new Desk(member.engine, new LongWork(Runnable::run, member.fatal::add));
+            var kept = new Kept<RangeAnswer>();
+            desk.range(list(0).build(), kept);
+            desk.range(list(0).setSortOrder(RangeRequest.SortOrder.DESCEND).build(), kept);
+            var lists = kept.values.stream()
+                    .map(answer -> Objects.requireNonNull(answer.rest()))
+                    .toList();
+            assertThat(lists)
+                    .hasSize(2)
+                    .allSatisfy(list -> assertThat(readsOn(list)).isEqualTo(1));
+            member.pass(601_000); // 500 kB may take two seconds more than ten minutes
+            assertThat(lists).allSatisfy(list -> assertThat(readsOn(list)).isEqualTo(1));
+            member.pass(2_000);
+            assertThat(lists).allSatisfy(list -> assertThat(readsOn(list)).isZero());
+            assertThat(member.engine.machine().room().taken()).isZero();
+            assertThat(member.fatal).isEmpty();
+        }
+    }
+
+    /// "Do I still hold this lock?"
+    @Test
+    void aTransactionThatOnlyComparesIsNotAnsweredByWhoeverIsCutOff() throws Exception {
+        try (var cluster = Several.started("a", "b", "c")) {
+            var follower = cluster.follower();
+            cluster.cutOff(follower);
+            var desk = new Desk(follower.engine(), new LongWork(Runnable::run, broken -> {
+                throw new AssertionError(broken);
+            }));
+            var kept = new Kept<TxnResponse>();
+            desk.txn(
+                    TxnRequest.newBuilder()
+                            .addCompare(Compare.newBuilder().setKey(KEY))
+                            .build(),
+                    kept);
+            cluster.settle();
+            assertThat(kept.isOpen()).isTrue();
+            cluster.heal();
+            cluster.pass(1_000);
+            assertThat(kept.isOpen()).isFalse();
+        }
+    }
+}

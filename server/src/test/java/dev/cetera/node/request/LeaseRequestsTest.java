@@ -1,0 +1,105 @@
+package dev.cetera.node.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
+import dev.cetera.api.etcdserverpb.LeaseStatus;
+import dev.cetera.node.Caller;
+import dev.cetera.node.LongWork;
+import dev.cetera.node.engine.HandTurned;
+import dev.cetera.node.engine.HandTurned.Kept;
+import dev.cetera.node.engine.Several;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
+
+class LeaseRequestsTest {
+    /// Clients get no new token only to renew.
+    @Test
+    void aTokenFromBeforeAChangeOfRightsStillRenews() throws Exception {
+        try (var guarded = new GuardedMember()) {
+            var member = guarded.member;
+            member.propose(HandTurned.grant(7, 1_000));
+            member.propose(HandTurned.put("key", "1", 7));
+            guarded.settle();
+            guarded.enable();
+            var renewed = new Kept<LeaseKeepAliveResponse>();
+            guarded.desk.as(new Caller.Dated("root", 1)).leaseRenew(7, renewed);
+            guarded.settle();
+            assertThat(renewed.refusals).isEmpty();
+            assertThat(renewed.values)
+                    .singleElement()
+                    .satisfies(answer -> assertThat(answer.getTTL()).isEqualTo(1_000));
+        }
+    }
+
+    private static Kept<LeaseGrantResponse> grant(Several cluster, long id) throws Exception {
+        var fatal = new ArrayList<Throwable>();
+        var desk = new Desk(cluster.leader().engine(), new LongWork(Runnable::run, fatal::add));
+        var granted = new Kept<LeaseGrantResponse>();
+        desk.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build(), granted);
+        cluster.settle();
+        assertThat(fatal).isEmpty();
+        return granted;
+    }
+
+    /// Up to 3.4.19 members of etcd read only the others from their files, and keep the keys of these for ever.
+    @Test
+    void aLeaseThatAMemberWouldForgetIsNotProposed() throws Exception {
+        try (var cluster = Several.started("a", "b", "c")) {
+            long applied = cluster.leader().engine().appliedIndex();
+            for (long id : new long[] {-5, Long.MIN_VALUE, Long.MAX_VALUE}) {
+                assertThat(grant(cluster, id).refusals).containsExactly(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
+            }
+            assertThat(cluster.leader().engine().appliedIndex()).isEqualTo(applied);
+            assertThat(grant(cluster, Long.MAX_VALUE - 1).values).hasSize(1);
+
+            cluster.release = "3.5.2";
+            assertThat(grant(cluster, -5).refusals).containsExactly(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
+            cluster.release = "3.5.3";
+            assertThat(grant(cluster, -7).values).hasSize(1);
+            cluster.release = "3.4.20";
+            assertThat(grant(cluster, -5).values).hasSize(1);
+            cluster.release = "3.3.27";
+            cluster.program = "cetera";
+            assertThat(grant(cluster, -6).values).hasSize(1);
+        }
+        try (var alone = Several.started("a")) {
+            assertThat(grant(alone, -5).values).hasSize(1);
+        }
+    }
+
+    /// Whoever asks may do so on the thread that also sends the heartbeats, and needs no rights for it.
+    @Test
+    void leasesAreGoneThroughByAWorkerWhoeverAsks() throws Exception {
+        try (var guarded = new GuardedMember()) {
+            var member = guarded.member;
+            member.propose(HandTurned.grant(7, 1_000));
+            member.propose(HandTurned.put("key", "1", 7));
+            guarded.settle();
+            guarded.user("stranger", null, "", "");
+            guarded.enable();
+
+            var workers = new ArrayList<Runnable>();
+            var desk = new Desk(member.engine, new LongWork(workers::add, member.fatal::add));
+            var roots = new Kept<LeaseLeasesResponse>();
+            var strangers = new Kept<LeaseLeasesResponse>();
+            desk.as(new Caller.Named("root")).leaseLeases(roots);
+            desk.as(new Caller.Named("stranger")).leaseLeases(strangers);
+            assertThat(roots.isOpen()).isTrue();
+            assertThat(strangers.isOpen()).isTrue();
+
+            workers.forEach(Runnable::run);
+            assertThat(roots.values)
+                    .singleElement()
+                    .satisfies(list -> assertThat(list.getLeasesList())
+                            .extracting(LeaseStatus::getID)
+                            .containsExactly(7L));
+            assertThat(strangers.refusals).containsExactly(Refusal.PERMISSION_DENIED);
+            assertThat(member.fatal).isEmpty();
+        }
+    }
+}

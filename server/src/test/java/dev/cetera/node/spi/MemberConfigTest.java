@@ -1,0 +1,27 @@
+package dev.cetera.node.spi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.node.engine.HandTurned.Settings;
+import org.junit.jupiter.api.Test;
+
+class MemberConfigTest {
+    /// And not a snapshot after every batch.
+    @Test
+    void aSnapshotCountOfZeroIsTheDefault() {
+        assertThat(Settings.DEFAULTS.withSnapshotCount(0).config().snapshotCount())
+                .isEqualTo(100_000);
+        assertThat(Settings.DEFAULTS.withSnapshotCount(7).config().snapshotCount())
+                .isEqualTo(7);
+    }
+
+    @Test
+    void aQuotaOfNoneIsShownAsItWasGiven() {
+        assertThat(Settings.DEFAULTS.withQuotaBytes(-1).config().shownQuotaBytes())
+                .isEqualTo(-1);
+        assertThat(Settings.DEFAULTS.withQuotaBytes(-1).config().effectiveQuotaBytes())
+                .isEqualTo(Long.MAX_VALUE);
+        assertThat(Settings.DEFAULTS.withQuotaBytes(0).config().shownQuotaBytes())
+                .isEqualTo(2L << 30);
+    }
+}

@@ -1,0 +1,27 @@
+package dev.cetera.rpc.concurrency;
+
+import io.grpc.HandlerRegistry;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The methods of some services.
+final class Services extends HandlerRegistry {
+    private final List<ServerServiceDefinition> services;
+
+    Services(List<ServerServiceDefinition> services) {
+        this.services = services;
+    }
+
+    @Override
+    public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
+        for (var service : services) {
+            var found = service.getMethod(method);
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,168 @@
+package dev.cetera.rpc.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.SnapshotRequest;
+import dev.cetera.api.etcdserverpb.SnapshotResponse;
+import dev.cetera.http.Numbers;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.FakeCall;
+import dev.cetera.rpc.Outlet;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.Unary;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/// What clients that don't read make a member hold.
+final class SlowReadersTest {
+    private static final RpcLimits HURRIED = new RpcLimits(128, 1 << 20, 50, RpcLimits.UNREAD_BYTES);
+
+    @Test
+    void aListOfWhichNothingIsReadIsLetGo() throws Exception {
+        try (var node = new FakeNode()) {
+            var list = new Numbers(9_000, 1_000);
+            node.list = list;
+            var everything = ByteString.copyFrom(new byte[1]);
+            var all = RangeRequest.newBuilder().setKey(everything).setRangeEnd(everything);
+            var call = new FakeCall<RangeStream.Chunk>();
+            call.ask(new RangeStream(node, HURRIED, new KvService(node, HURRIED)), all.build())
+                    .onHalfClose();
+            assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(list.closed).isDone();
+        }
+    }
+
+    @Test
+    void aSnapshotOfWhichNothingIsReadIsLetGo() throws Exception {
+        try (var node = new FakeNode()) {
+            var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
+            var stream = new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis());
+            var call = new FakeCall<SnapshotResponse>();
+            call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
+            assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(node.images).isEmpty();
+        }
+    }
+
+    @Test
+    void aSnapshotThatCantBeReadIsLetGo() throws Exception {
+        try (var node = new FakeNode()) {
+            node.damage = new InternalError("a fault occurred in an unsafe memory access operation");
+            var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
+            var stream = new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis());
+            var call = new FakeCall<SnapshotResponse>();
+            call.ready = true;
+            call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
+            assertThat(call.code()).isEqualTo(Status.Code.UNKNOWN);
+            assertThat(node.images).isEmpty();
+        }
+    }
+
+    @Test
+    void theNextKeepAliveIsTakenWhenTheAnswerBeforeIsRead() {
+        var call = new FakeCall<LeaseKeepAliveResponse>();
+        ServerCall.Listener<InputStream> listener;
+        try (var node = new FakeNode()) {
+            var stream = new KeepAliveStream(node, HURRIED.maxMessageBytes());
+            listener =
+                    call.ask(stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
+        }
+        assertThat(call.sent).hasSize(1); // the node has answered, or it would not be closed
+        assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE);
+        call.ready = true;
+        listener.onReady();
+        assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE + 1);
+    }
+
+    /// Keeps account of what gRPC holds, and lets every call begin, or none.
+    private static final class Account implements Outlet {
+        final AtomicLong unsent = new AtomicLong();
+        final List<Turn> waiting = new ArrayList<>();
+        boolean crowded;
+
+        @Override
+        public int beginning() {
+            return 0;
+        }
+
+        @Override
+        public void send(int stream, int size, Source source) {
+            throw new IllegalStateException("nothing is that long");
+        }
+
+        @Override
+        public void unsent(int change) {
+            unsent.addAndGet(change);
+        }
+
+        @Override
+        public void whenRoom(Turn call) {
+            if (crowded) {
+                waiting.add(call);
+            } else {
+                call.begin();
+            }
+        }
+    }
+
+    private static void assertCounted(LeaseTimeToLiveResponse answer, long bytes) {
+        var outlet = new Account();
+        var call = new FakeCall<LeaseTimeToLiveResponse>(
+                Attributes.newBuilder().set(Outlet.KEY, outlet).build());
+        try (var node = new FakeNode()) {
+            var unary = new Unary<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
+                    LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, asked) -> asked.done(answer));
+            var listener = call.ask(unary, LeaseTimeToLiveRequest.getDefaultInstance());
+            listener.onHalfClose();
+            assertThat(outlet.unsent).hasValue(bytes);
+            listener.onComplete();
+            assertThat(outlet.unsent).hasValue(0);
+        }
+    }
+
+    @Test
+    void everyAnswerCountsAsMuchAsGrpcTakesForIt() {
+        assertCounted(LeaseTimeToLiveResponse.getDefaultInstance(), 4096);
+        var large = LeaseTimeToLiveResponse.newBuilder()
+                .addKeys(ByteString.copyFrom(new byte[100_000]))
+                .build();
+        assertCounted(large, large.getSerializedSize());
+    }
+
+    /// Parsed, it could take many times as much as it is counted for.
+    @Test
+    void aRequestIsNotParsedWhileItsCallWaits() throws Exception {
+        var outlet = new Account();
+        outlet.crowded = true;
+        var call = new FakeCall<LeaseTimeToLiveResponse>(
+                Attributes.newBuilder().set(Outlet.KEY, outlet).build());
+        try (var node = new FakeNode()) {
+            var unary = new Unary<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
+                    LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, _) -> {
+                        throw new AssertionError("that was no request");
+                    });
+            var listener = unary.startCall(call, new Metadata());
+            listener.onMessage(new ByteArrayInputStream(new byte[] {-1, -1, -1}));
+            listener.onHalfClose();
+            assertThat(outlet.waiting).hasSize(1);
+            assertThat(outlet.waiting.getFirst().bytes()).isEqualTo(3);
+            outlet.waiting.getFirst().begin();
+            assertThat(call.code()).isEqualTo(Status.Code.INTERNAL);
+        }
+    }
+}

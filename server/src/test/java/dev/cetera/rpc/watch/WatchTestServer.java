@@ -1,0 +1,178 @@
+package dev.cetera.rpc.watch;
+
+import dev.cetera.listener.TestServer;
+import dev.cetera.loop.Time;
+import dev.cetera.mvcc.Changes;
+import dev.cetera.net.PortTimes;
+import dev.cetera.node.Answer;
+import dev.cetera.node.Caller;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.watch.EventRing;
+import dev.cetera.watch.WatchLimits;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// The watch service on a socket, over a store in a list.
+final class WatchTestServer implements AutoCloseable, WatchMember {
+    static final long CLUSTER = 0xcafe_0000_0000_0001L;
+    static final long MEMBER = 0xbeef_0000_0000_0002L;
+    static final long TERM = 7;
+
+    /// Its first tick is an hour away, and always will be: what it rests over is not found by chance.
+    private static final class NoTicks implements Time {
+        private static final long HOUR = 3_600_000_000_000L;
+
+        private final AtomicBoolean asked = new AtomicBoolean();
+
+        @Override
+        public long nanos() {
+            return asked.getAndSet(true) ? -HOUR : 0;
+        }
+
+        @Override
+        public long unixNanos() {
+            return 0;
+        }
+    }
+
+    final WatchTestPast past = new WatchTestPast();
+    final WatchLoop loop;
+    final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
+    volatile boolean led = true;
+    final TestServer server;
+    private final ManagedChannel channel;
+
+    private WatchTestServer(WatchLimits limits, int revisionsBefore, Time time, PortTimes times) throws IOException {
+        for (int i = 0; i < revisionsBefore; i++) {
+            past.put("old", "v" + i);
+        }
+        var ring = new EventRing(1024, 1 << 20, past.revision());
+        loop = new WatchLoop(
+                around -> new WatchTurns(
+                        ring,
+                        past,
+                        this,
+                        limits,
+                        20_000_000,
+                        new WatchTurns.Surroundings(time, around.past(), around.wake())),
+                broken::set);
+        loop.start();
+        server = new TestServer(
+                times, List.of(new WatchService(loop.turns(), new RpcLimits(128, 1_500_000)).definition()));
+        channel = NettyChannelBuilder.forAddress(server.address())
+                // Left to itself, a client's window grows with the line's speed.
+                .flowControlWindow(1 << 20)
+                .usePlaintext()
+                .directExecutor()
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .build();
+    }
+
+    static WatchTestServer start() throws IOException {
+        return start(WatchLimits.DEFAULTS);
+    }
+
+    static WatchTestServer start(WatchLimits limits) throws IOException {
+        return new WatchTestServer(limits, 0, Time.system(), PortTimes.DEFAULT);
+    }
+
+    static WatchTestServer startWithoutTicks() throws IOException {
+        return new WatchTestServer(WatchLimits.DEFAULTS, 0, new NoTicks(), PortTimes.DEFAULT);
+    }
+
+    static WatchTestServer startWithPast(int revisionsBefore) throws IOException {
+        return new WatchTestServer(WatchLimits.DEFAULTS, revisionsBefore, Time.system(), PortTimes.DEFAULT);
+    }
+
+    static WatchTestServer startImpatient() throws IOException {
+        return new WatchTestServer(WatchLimits.DEFAULTS, 0, Time.system(), new PortTimes(10_000, 10_000, 200));
+    }
+
+    WatchTestClient open() {
+        return new WatchTestClient(channel, new Metadata(), WatchTestClient.Reading.AT_ONCE);
+    }
+
+    WatchTestClient openWithoutReading() {
+        return new WatchTestClient(channel, new Metadata(), WatchTestClient.Reading.WHEN_TOLD);
+    }
+
+    WatchTestClient openNeedingLeader() {
+        var metadata = new Metadata();
+        metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        return new WatchTestClient(channel, metadata, WatchTestClient.Reading.AT_ONCE);
+    }
+
+    long put(String key, String value) {
+        return publish(past.put(key, value));
+    }
+
+    long delete(String key) {
+        return publish(past.delete(key));
+    }
+
+    long apply(WatchTestPast.Op... ops) {
+        return publish(past.apply(ops));
+    }
+
+    private long publish(Changes changes) {
+        loop.turns().publish(changes);
+        return changes.revision();
+    }
+
+    @Override
+    public long clusterId() {
+        return CLUSTER;
+    }
+
+    @Override
+    public long memberId() {
+        return MEMBER;
+    }
+
+    @Override
+    public long term() {
+        return TERM;
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return led;
+    }
+
+    @Override
+    public void identify(String token, Answer<Caller> answer) {
+        answer.done(new Caller.Named(token));
+    }
+
+    @Override
+    public boolean mayWatch(Caller caller, byte[] key, byte[] rangeEnd) {
+        return true;
+    }
+
+    @Override
+    public long rightsMoment() {
+        return 0;
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        try {
+            loop.stop();
+            server.close();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError("interrupted while stopping", interrupted);
+        }
+        var failure = broken.get();
+        if (failure != null) {
+            throw new AssertionError("watching broke", failure);
+        }
+    }
+}
