@@ -181,7 +181,7 @@ exercise_server_at() {
   local jvm class_path
   jvm_options ctl
   class_path server
-  "$JAVA_HOME/bin/java" "${jvm[@]}" -Dio.netty.jfr.enabled=false -cp "$class_path" dev.cetera.training.Exercise "$1" </dev/null \
+  "$JAVA_HOME/bin/java" "${jvm[@]}" -Dio.netty.jfr.enabled=false -cp "$class_path" dev.cetera.training.TrainingLoad "$1" </dev/null \
     >>"$root/server/target/rehearsal.log" 2>&1
 }
 
@@ -201,7 +201,7 @@ rehearse_ctl_at() {
   class_path ctl
   rm -rf "$target/rehearsal" && mkdir "$target/rehearsal" &&
     (unset "${!ETCDCTL_@}" && cd "$target/rehearsal" && exec "$JAVA_HOME/bin/java" "${jvm[@]}" "-XX:AOTCacheOutput=$target/new.aot" \
-      -cp "$class_path" dev.cetera.ctl.Rehearsal "$1") </dev/null >"$target/rehearsal.log" 2>&1 &&
+      -cp "$class_path" dev.cetera.ctl.TrainingRun "$1") </dev/null >"$target/rehearsal.log" 2>&1 &&
     rm -rf "$target/rehearsal"
 }
 
@@ -215,7 +215,7 @@ with_member() {
   rm -rf "$target/rehearsal"
   mkdir "$target/rehearsal" || return 1
   mkfifo "$target/rehearsal/in" "$target/rehearsal/out" || return 1
-  "$JAVA_HOME/bin/java" "${jvm[@]}" "$option" -cp "$class_path" dev.cetera.embed.Rehearsal "$target/rehearsal" \
+  "$JAVA_HOME/bin/java" "${jvm[@]}" "$option" -cp "$class_path" dev.cetera.embed.TrainingRun "$target/rehearsal" \
     <"$target/rehearsal/in" >"$target/rehearsal/out" 2>"$target/rehearsal.log" &
   pid=$!
   exec 7>"$target/rehearsal/in" 8<"$target/rehearsal/out"

@@ -16,7 +16,7 @@ import dev.cetera.api.etcdserverpb.AuthUserGetRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -158,7 +158,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getAuthEnableMethod(),
                     AuthEnableRequest.getDefaultInstance(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -167,7 +167,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getAuthDisableMethod(),
                     AuthDisableRequest.getDefaultInstance(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -179,7 +179,7 @@ public final class Auth {
                             .setName(name)
                             .setPassword(password)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -188,7 +188,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getUserGetMethod(),
                     AuthUserGetRequest.newBuilder().setName(name).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new UserResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
         }
 
@@ -197,7 +197,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getUserListMethod(),
                     AuthUserListRequest.getDefaultInstance(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getUsersList()));
         }
 
@@ -206,7 +206,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getUserDeleteMethod(),
                     AuthUserDeleteRequest.newBuilder().setName(name).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -218,7 +218,7 @@ public final class Auth {
                             .setName(name)
                             .setPassword(password)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -230,7 +230,7 @@ public final class Auth {
                             .setUser(user)
                             .setRole(role)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -242,7 +242,7 @@ public final class Auth {
                             .setName(user)
                             .setRole(role)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -251,7 +251,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getRoleAddMethod(),
                     AuthRoleAddRequest.newBuilder().setName(name).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -260,7 +260,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getRoleGetMethod(),
                     AuthRoleGetRequest.newBuilder().setRole(name).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new RoleResponse(
                             Protos.header(answer.getHeader()),
                             answer.getPermList().stream().map(Auth::permission).toList()));
@@ -271,7 +271,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getRoleListMethod(),
                     AuthRoleListRequest.getDefaultInstance(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new NamesResponse(Protos.header(answer.getHeader()), answer.getRolesList()));
         }
 
@@ -280,7 +280,7 @@ public final class Auth {
             return calls.call(
                     AuthGrpc.getRoleDeleteMethod(),
                     AuthRoleDeleteRequest.newBuilder().setRole(name).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -292,7 +292,7 @@ public final class Auth {
                             .setName(role)
                             .setPerm(message(permission))
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -305,7 +305,7 @@ public final class Auth {
                             .setKey(keys.key().content())
                             .setRangeEnd(keys.end().content())
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
     }

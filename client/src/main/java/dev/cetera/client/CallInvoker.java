@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import dev.cetera.client.transport.CallFailure;
 import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.client.transport.StreamCall;
 import dev.cetera.client.transport.TimedResponseMapper;
 import dev.cetera.client.transport.Transport;
@@ -39,13 +39,13 @@ record CallInvoker(Transport transport, CallSettings settings) {
     }
 
     <Q, A, R> CompletableFuture<R> call(
-            MethodDescriptor<Q, A> method, Q request, Repeat repeat, Function<A, R> answer) {
-        return transport.call(method, request, repeat, settings, answer, EtcdException::from);
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, Function<A, R> answer) {
+        return transport.call(method, request, retryPolicy, settings, answer, EtcdException::from);
     }
 
     <Q, A, R> CompletableFuture<R> timed(
-            MethodDescriptor<Q, A> method, Q request, Repeat repeat, TimedResponseMapper<A, R> answer) {
-        return transport.timed(method, request, repeat, settings, answer, EtcdException::from);
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> answer) {
+        return transport.timed(method, request, retryPolicy, settings, answer, EtcdException::from);
     }
 
     <Q, A> StreamCall<Q, A> open(

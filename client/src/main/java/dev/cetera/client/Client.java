@@ -1,11 +1,11 @@
 package dev.cetera.client;
 
-import dev.cetera.client.transport.Address;
 import dev.cetera.client.transport.CallSettings;
 import dev.cetera.client.transport.ChainedFuture;
-import dev.cetera.client.transport.Security;
-import dev.cetera.client.transport.Settings;
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.client.transport.Transport;
+import dev.cetera.client.transport.TransportConfig;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import java.time.Duration;
@@ -307,7 +307,7 @@ public final class Client implements AutoCloseable {
     /// A member says what it was told to, be it a port of 0: that must not keep those of others from use.
     private boolean isEndpoint(String url) {
         try {
-            var unused = Address.parse(url);
+            var unused = EndpointAddress.parse(url);
             return true;
         } catch (IllegalArgumentException e) {
             if (leftOut.add(url)) {
@@ -317,24 +317,26 @@ public final class Client implements AutoCloseable {
         }
     }
 
-    private static Settings settings(ClientConfig config, Executor own) {
-        var addresses = config.endpoints().stream().map(Address::parse).toList();
+    private static TransportConfig settings(ClientConfig config, Executor own) {
+        var addresses = config.endpoints().stream().map(EndpointAddress::parse).toList();
         var tls = config.tls().orElse(addresses.get(0).secure() ? Tls.system() : null);
         var asks = config.keepAlive();
-        return new Settings(
+        return new TransportConfig(
                 addresses,
                 tls == null ? null : context(tls),
-                tls != null && tls.scope() == Tls.Scope.ALL_BUT_HTTP ? Settings.Scope.ALL_BUT_HTTP : Settings.Scope.ALL,
+                tls != null && tls.scope() == Tls.Scope.ALL_BUT_HTTP
+                        ? TransportConfig.Scope.ALL_BUT_HTTP
+                        : TransportConfig.Scope.ALL,
                 tls == null ? null : tls.serverName().orElse(null),
                 config.login()
-                        .map(login -> new Settings.Login(login.user(), login.password()))
+                        .map(login -> new TransportConfig.Login(login.user(), login.password()))
                         .orElse(null),
                 asks.interval(),
                 asks.timeout(),
                 switch (asks.asks()) {
-                    case NEVER -> Settings.Probing.NONE;
-                    case WITH_OPEN_CALLS -> Settings.Probing.WITH_OPEN_CALLS;
-                    case ALWAYS -> Settings.Probing.ALL;
+                    case NEVER -> TransportConfig.Probing.NONE;
+                    case WITH_OPEN_CALLS -> TransportConfig.Probing.WITH_OPEN_CALLS;
+                    case ALWAYS -> TransportConfig.Probing.ALL;
                 },
                 config.limits().sendBytes(),
                 config.limits().receiveBytes(),
@@ -346,10 +348,12 @@ public final class Client implements AutoCloseable {
 
     private static SSLContext context(Tls tls) {
         return tls.context()
-                .orElseGet(() -> Security.context(
+                .orElseGet(() -> TlsContexts.context(
                         tls.authorities().orElse(null),
                         tls.certificate().orElse(null),
                         tls.key().orElse(null),
-                        tls.verification() == Tls.Verification.NONE ? Security.Checks.NONE : Security.Checks.ALL));
+                        tls.verification() == Tls.Verification.NONE
+                                ? TlsContexts.Checks.NONE
+                                : TlsContexts.Checks.ALL));
     }
 }

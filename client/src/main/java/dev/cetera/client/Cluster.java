@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -99,7 +99,7 @@ public final class Cluster {
             return calls.call(
                     ClusterGrpc.getMemberListMethod(),
                     MemberListRequest.newBuilder().setLinearizable(true).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
@@ -111,7 +111,7 @@ public final class Cluster {
                             .addAllPeerURLs(peerUrls)
                             .setIsLearner(role == Role.LEARNER)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new AddResponse(
                             Protos.header(answer.getHeader()),
                             member(answer.getMember()),
@@ -123,7 +123,7 @@ public final class Cluster {
             return calls.call(
                     ClusterGrpc.getMemberRemoveMethod(),
                     MemberRemoveRequest.newBuilder().setID(id).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
@@ -135,7 +135,7 @@ public final class Cluster {
                             .setID(id)
                             .addAllPeerURLs(peerUrls)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
 
@@ -144,7 +144,7 @@ public final class Cluster {
             return calls.call(
                     ClusterGrpc.getMemberPromoteMethod(),
                     MemberPromoteRequest.newBuilder().setID(id).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }
     }

@@ -5,7 +5,7 @@ import dev.cetera.api.v3electionpb.ElectionGrpc;
 import dev.cetera.api.v3electionpb.LeaderRequest;
 import dev.cetera.api.v3electionpb.ProclaimRequest;
 import dev.cetera.api.v3electionpb.ResignRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -85,7 +85,7 @@ public final class ElectionService {
                             .setLease(lease)
                             .setValue(proclamation.content())
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new CampaignResponse(
                             Protos.header(answer.getHeader()),
                             new LeaderKey(
@@ -103,7 +103,7 @@ public final class ElectionService {
                             .setLeader(message(leader))
                             .setValue(proclamation.content())
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -112,7 +112,7 @@ public final class ElectionService {
             return calls.call(
                     ElectionGrpc.getLeaderMethod(),
                     LeaderRequest.newBuilder().setName(name.content()).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new LeaderResponse(Protos.header(answer.getHeader()), Protos.keyValue(answer.getKv())));
         }
 
@@ -121,7 +121,7 @@ public final class ElectionService {
             return calls.call(
                     ElectionGrpc.getResignMethod(),
                     ResignRequest.newBuilder().setLeader(message(leader)).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
     }

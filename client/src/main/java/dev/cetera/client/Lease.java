@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.LeaseLeasesRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseStatus;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -151,7 +151,7 @@ public final class Lease {
             return calls.timed(
                     LeaseGrpc.getLeaseGrantMethod(),
                     request,
-                    id == 0 ? Repeat.ALWAYS : Repeat.IF_NOT_SENT,
+                    id == 0 ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT,
                     (answer, sentNanos) -> new GrantResponse(
                             Protos.header(answer.getHeader()), answer.getID(), answer.getTTL(), sentNanos));
         }
@@ -161,7 +161,7 @@ public final class Lease {
             return calls.call(
                     LeaseGrpc.getLeaseRevokeMethod(),
                     LeaseRevokeRequest.newBuilder().setID(id).build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new RevokeResponse(Protos.header(answer.getHeader())));
         }
 
@@ -173,7 +173,7 @@ public final class Lease {
                             .setID(id)
                             .setKeys(keys == Keys.LISTED)
                             .build(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new TimeToLiveResponse(
                             Protos.header(answer.getHeader()),
                             answer.getID(),
@@ -187,7 +187,7 @@ public final class Lease {
             return calls.call(
                     LeaseGrpc.getLeaseLeasesMethod(),
                     LeaseLeasesRequest.getDefaultInstance(),
-                    Repeat.ALWAYS,
+                    RetryPolicy.ALWAYS,
                     answer -> new LeasesResponse(
                             Protos.header(answer.getHeader()),
                             answer.getLeasesList().stream()

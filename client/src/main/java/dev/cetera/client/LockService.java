@@ -3,7 +3,7 @@ package dev.cetera.client;
 import dev.cetera.api.v3lockpb.LockGrpc;
 import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.api.v3lockpb.UnlockRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -57,7 +57,7 @@ public final class LockService {
                             .setName(name.content())
                             .setLease(lease)
                             .build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new LockResponse(Protos.header(answer.getHeader()), new Key(answer.getKey())));
         }
 
@@ -67,7 +67,7 @@ public final class LockService {
             return calls.call(
                     LockGrpc.getUnlockMethod(),
                     UnlockRequest.newBuilder().setKey(key.content()).build(),
-                    Repeat.IF_NOT_SENT,
+                    RetryPolicy.IF_NOT_SENT,
                     answer -> new UnlockResponse(Protos.header(answer.getHeader())));
         }
     }

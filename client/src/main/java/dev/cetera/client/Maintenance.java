@@ -10,7 +10,7 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.client.transport.ChainedFuture;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,13 +145,13 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#alarms].
         public CompletableFuture<AlarmsResponse> alarms() {
-            return alarm(AlarmRequest.AlarmAction.GET, new Alarm(0, AlarmKind.NONE), Repeat.ALWAYS);
+            return alarm(AlarmRequest.AlarmAction.GET, new Alarm(0, AlarmKind.NONE), RetryPolicy.ALWAYS);
         }
 
         /// The asynchronous form of [Maintenance#disarm].
         public CompletableFuture<AlarmsResponse> disarm(Alarm alarm) {
             if (alarm.memberId() != 0 || alarm.kind() != AlarmKind.NONE) {
-                return alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm, Repeat.ALWAYS);
+                return alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm, RetryPolicy.ALWAYS);
             }
             var result = new ChainedFuture<AlarmsResponse>();
             result.then(
@@ -175,10 +175,11 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#raise].
         public CompletableFuture<AlarmsResponse> raise(Alarm alarm) {
-            return alarm(AlarmRequest.AlarmAction.ACTIVATE, alarm, Repeat.ALWAYS);
+            return alarm(AlarmRequest.AlarmAction.ACTIVATE, alarm, RetryPolicy.ALWAYS);
         }
 
-        private CompletableFuture<AlarmsResponse> alarm(AlarmRequest.AlarmAction action, Alarm alarm, Repeat repeat) {
+        private CompletableFuture<AlarmsResponse> alarm(
+                AlarmRequest.AlarmAction action, Alarm alarm, RetryPolicy retryPolicy) {
             var request = AlarmRequest.newBuilder()
                     .setAction(action)
                     .setMemberID(alarm.memberId())
@@ -189,7 +190,7 @@ public final class Maintenance {
                                 case CORRUPT -> AlarmType.CORRUPT;
                             })
                     .build();
-            return calls.call(MaintenanceGrpc.getAlarmMethod(), request, repeat, Maintenance::alarms);
+            return calls.call(MaintenanceGrpc.getAlarmMethod(), request, retryPolicy, Maintenance::alarms);
         }
 
         /// The asynchronous form of [Maintenance#status].
@@ -198,7 +199,7 @@ public final class Maintenance {
                     .call(
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
-                            Repeat.ALWAYS,
+                            RetryPolicy.ALWAYS,
                             answer -> new StatusResponse(
                                     Protos.header(answer.getHeader()),
                                     answer.getVersion(),
@@ -218,7 +219,7 @@ public final class Maintenance {
                     .call(
                             MaintenanceGrpc.getDefragmentMethod(),
                             DefragmentRequest.getDefaultInstance(),
-                            Repeat.IF_NOT_SENT,
+                            RetryPolicy.IF_NOT_SENT,
                             answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
 
@@ -228,7 +229,7 @@ public final class Maintenance {
                     .call(
                             MaintenanceGrpc.getHashMethod(),
                             HashRequest.getDefaultInstance(),
-                            Repeat.ALWAYS,
+                            RetryPolicy.ALWAYS,
                             answer -> new HashResponse(Protos.header(answer.getHeader()), answer.getHash()));
         }
 
@@ -238,7 +239,7 @@ public final class Maintenance {
                     .call(
                             MaintenanceGrpc.getHashKVMethod(),
                             HashKVRequest.newBuilder().setRevision(revision).build(),
-                            Repeat.ALWAYS,
+                            RetryPolicy.ALWAYS,
                             answer -> new HashKvResponse(
                                     Protos.header(answer.getHeader()), answer.getHash(), answer.getCompactRevision()));
         }
@@ -249,7 +250,7 @@ public final class Maintenance {
                     .call(
                             MaintenanceGrpc.getMoveLeaderMethod(),
                             MoveLeaderRequest.newBuilder().setTargetID(toMember).build(),
-                            Repeat.ALWAYS,
+                            RetryPolicy.ALWAYS,
                             answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
     }

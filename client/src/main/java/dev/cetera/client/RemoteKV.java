@@ -2,7 +2,7 @@ package dev.cetera.client;
 
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -10,23 +10,24 @@ import java.util.concurrent.CompletableFuture;
 record RemoteKV(CallInvoker calls) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), Repeat.ALWAYS, Protos::got);
+        return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), RetryPolicy.ALWAYS, Protos::got);
     }
 
     @Override
     public CompletableFuture<PutResponse> put(Op.Put put) {
-        return calls.call(KVGrpc.getPutMethod(), Protos.put(put), Repeat.IF_NOT_SENT, Protos::putDone);
+        return calls.call(KVGrpc.getPutMethod(), Protos.put(put), RetryPolicy.IF_NOT_SENT, Protos::putDone);
     }
 
     @Override
     public CompletableFuture<DeleteResponse> delete(Op.Delete delete) {
-        return calls.call(KVGrpc.getDeleteRangeMethod(), Protos.delete(delete), Repeat.IF_NOT_SENT, Protos::deleted);
+        return calls.call(
+                KVGrpc.getDeleteRangeMethod(), Protos.delete(delete), RetryPolicy.IF_NOT_SENT, Protos::deleted);
     }
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        var repeat = Protos.onlyReads(txn) ? Repeat.ALWAYS : Repeat.IF_NOT_SENT;
-        return calls.call(KVGrpc.getTxnMethod(), Protos.txn(txn), repeat, Protos::committed);
+        var retryPolicy = Protos.onlyReads(txn) ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT;
+        return calls.call(KVGrpc.getTxnMethod(), Protos.txn(txn), retryPolicy, Protos::committed);
     }
 
     @Override
@@ -38,7 +39,7 @@ record RemoteKV(CallInvoker calls) implements AsyncKV {
         return calls.call(
                 KVGrpc.getCompactMethod(),
                 request,
-                Repeat.IF_NOT_SENT,
+                RetryPolicy.IF_NOT_SENT,
                 answer -> new CompactResponse(Protos.header(answer.getHeader())));
     }
 

@@ -8,7 +8,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;
@@ -86,7 +86,7 @@ class CallInvokerTest {
                         range.toBuilder(range.getRequestMarshaller(), new TooLarge())
                                 .build(),
                         RangeRequest.getDefaultInstance(),
-                        Repeat.ALWAYS,
+                        RetryPolicy.ALWAYS,
                         Function.identity());
         assertThat(answer).failsWithin(SOON);
         assertThat(member.count("Range")).isEqualTo(1);
@@ -109,7 +109,7 @@ class CallInvokerTest {
     void aCallEndsThoughThereIsNoMemoryForWhatIsMadeOfItsAnswer() throws IOException {
         var answer = client(member())
                 .over(new ScriptedChannel(), CallOptions.DEFAULT)
-                .call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance(), Repeat.ALWAYS, message -> {
+                .call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance(), RetryPolicy.ALWAYS, message -> {
                     throw new OutOfMemoryError("as the test wants it");
                 });
         assertThat(answer).failsWithin(SOON);

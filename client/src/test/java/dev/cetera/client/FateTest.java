@@ -12,7 +12,7 @@ import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.client.namespace.Namespace;
 import dev.cetera.client.ordering.OrderedKV;
 import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;
 import io.grpc.Status;
@@ -47,7 +47,7 @@ class FateTest {
                 .call(
                         KVGrpc.getRangeMethod(),
                         RangeRequest.getDefaultInstance(),
-                        Repeat.ALWAYS,
+                        RetryPolicy.ALWAYS,
                         CallSettings.DEFAULTS,
                         Function.identity(),
                         failure -> {
@@ -133,7 +133,7 @@ class FateTest {
                 .call(
                         MaintenanceGrpc.getMoveLeaderMethod(),
                         MoveLeaderRequest.getDefaultInstance(),
-                        Repeat.ALWAYS,
+                        RetryPolicy.ALWAYS,
                         Function.identity());
         assertThatThrownBy(() -> CallInvoker.await(answer))
                 .isInstanceOfSatisfying(

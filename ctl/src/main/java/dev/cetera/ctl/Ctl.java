@@ -8,12 +8,12 @@ import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Help;
 import dev.cetera.ctl.line.UsageException;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Terminal;
-import dev.cetera.disk.Reason;
+import dev.cetera.disk.IoErrors;
 import java.io.IOException;
 import java.util.List;
 
@@ -44,20 +44,20 @@ public final class Ctl {
                         .println("(" + Commands.PROGRAM + " has the commands of v3 alone; those of v2 are etcdctl's."
                                 + " Unset ETCDCTL_API or set it to 3.)");
             }
-            return Exit.ERROR.code();
+            return ExitCode.ERROR.code();
         }
         CommandLine<Session> line;
         try {
             line = CommandLine.read(Commands.ROOT, arguments);
         } catch (CommandLine.NoSuchCommandException e) {
             e.explained(Commands.PROGRAM).forEach(terminal.err()::println);
-            return Exit.ERROR.code();
+            return ExitCode.ERROR.code();
         } catch (UsageException e) {
             return badUsage(arguments, e);
         }
-        if (line.asks() == CommandLine.Asks.HELP) {
-            page(line.command(), Help.Shown.WHEN_ASKED_FOR);
-            return Exit.SUCCESS.code();
+        if (line.asks() == CommandLine.Action.HELP) {
+            page(line.command(), Help.Trigger.WHEN_ASKED_FOR);
+            return ExitCode.SUCCESS.code();
         }
         if (line.command() == Commands.HELP) {
             return help(line.words());
@@ -65,8 +65,8 @@ public final class Ctl {
         var action = line.command().action();
         if (action == null) {
             boolean bare = arguments.stream().noneMatch(each -> each.startsWith("-"));
-            page(line.command(), bare ? Help.Shown.INSTEAD_OF_A_COMMAND : Help.Shown.WHEN_ASKED_FOR);
-            return Exit.SUCCESS.code();
+            page(line.command(), bare ? Help.Trigger.INSTEAD_OF_A_COMMAND : Help.Trigger.WHEN_ASKED_FOR);
+            return ExitCode.SUCCESS.code();
         }
         return act(action, line, arguments);
     }
@@ -76,24 +76,24 @@ public final class Ctl {
             GlobalFlags.fromEnvironment(line.flags(), terminal.environment(), this::warn);
             try {
                 action.run(session);
-                return Exit.SUCCESS.code();
-            } catch (Failure e) {
+                return ExitCode.SUCCESS.code();
+            } catch (CommandException e) {
                 return explained(e, session);
             } catch (EtcdException e) {
-                return explained(new Failure(Exit.ERROR, RpcException.told(e)), session);
+                return explained(new CommandException(ExitCode.ERROR, RpcException.told(e)), session);
             }
         } catch (IOException e) {
-            return failed(new Failure(Exit.IO, Reason.of(e)));
+            return failed(new CommandException(ExitCode.IO, IoErrors.of(e)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Exit.INTERRUPTED.code();
+            return ExitCode.INTERRUPTED.code();
         } catch (Exception e) {
-            return failed(new Failure(Exit.ERROR, e.toString()));
+            return failed(new CommandException(ExitCode.ERROR, e.toString()));
         }
     }
 
     /// Scripts look for the error in the last line; what may be the reason stands before it.
-    private int explained(Failure failure, Session session) throws InterruptedException {
+    private int explained(CommandException failure, Session session) throws InterruptedException {
         if (!failure.isTold()) {
             var troubles = session.troubles(failure);
             terminal.out().flush();
@@ -102,7 +102,7 @@ public final class Ctl {
         return failed(failure);
     }
 
-    private int failed(Failure failure) {
+    private int failed(CommandException failure) {
         terminal.out().flush();
         if (!failure.isTold()) {
             terminal.err().println("Error: " + failure.getMessage());
@@ -117,22 +117,22 @@ public final class Ctl {
                     .print("Unknown help topic "
                             + words.stream().map(each -> "`" + each + "`").toList() + ".");
         }
-        page(command, Help.Shown.WHEN_ASKED_FOR);
-        return Exit.SUCCESS.code();
+        page(command, Help.Trigger.WHEN_ASKED_FOR);
+        return ExitCode.SUCCESS.code();
     }
 
     /// The error, the page of the command that it is about, and the error again: what etcdctl prints.
     private int badUsage(List<String> arguments, UsageException error) {
         terminal.err().println("Error: " + error.getMessage());
-        page(CommandLine.named(Commands.ROOT, arguments), Help.Shown.WHEN_ASKED_FOR);
+        page(CommandLine.named(Commands.ROOT, arguments), Help.Trigger.WHEN_ASKED_FOR);
         terminal.out().flush();
         terminal.err().println();
         terminal.err().println("Error: " + error.getMessage());
-        return Exit.ERROR.code();
+        return ExitCode.ERROR.code();
     }
 
-    private void page(Command<Session> command, Help.Shown shown) {
-        terminal.out().print(Help.page(command, VersionCommand.VERSION, VersionCommand.API_VERSION, shown));
+    private void page(Command<Session> command, Help.Trigger trigger) {
+        terminal.out().print(Help.page(command, VersionCommand.VERSION, VersionCommand.API_VERSION, trigger));
     }
 
     private void warn(String text) {

@@ -15,14 +15,15 @@ import org.junit.jupiter.api.io.TempDir;
 class CtlTest {
     @Test
     void theVersionIsThatOfTheEtcdctlItIsLike() {
-        assertThat(Typed.line("version")).isEqualTo(new Typed(0, "etcdctl version: 3.3.27\nAPI version: 3.3\n", ""));
+        assertThat(CommandResult.line("version"))
+                .isEqualTo(new CommandResult(0, "etcdctl version: 3.3.27\nAPI version: 3.3\n", ""));
     }
 
     @Test
     void anUnknownCommandIsToldWithThoseThatMayHaveBeenMeant() {
-        var typed = Typed.line("l");
-        assertThat(typed.code()).isEqualTo(1);
-        assertThat(typed.err()).startsWith("""
+        var commandResult = CommandResult.line("l");
+        assertThat(commandResult.code()).isEqualTo(1);
+        assertThat(commandResult.err()).startsWith("""
                 Error: unknown command "l" for "ceteractl"
 
                 Did you mean this?
@@ -36,14 +37,14 @@ class CtlTest {
 
     @Test
     void anUnknownFlagIsToldAroundThePageOfItsCommand() {
-        var typed = Typed.line("get", "--nosuch");
-        assertThat(typed.code()).isEqualTo(1);
-        assertThat(typed.err()).isEqualTo("Error: unknown flag: --nosuch\n\nError: unknown flag: --nosuch\n");
-        assertThat(typed.out()).startsWith("NAME:\n\tget - Gets the key or a range of keys\n");
+        var commandResult = CommandResult.line("get", "--nosuch");
+        assertThat(commandResult.code()).isEqualTo(1);
+        assertThat(commandResult.err()).isEqualTo("Error: unknown flag: --nosuch\n\nError: unknown flag: --nosuch\n");
+        assertThat(commandResult.out()).startsWith("NAME:\n\tget - Gets the key or a range of keys\n");
     }
 
     private static void fails(int code, String error, String... words) {
-        assertThat(Typed.line(words)).isEqualTo(new Typed(code, "", "Error: " + error + "\n"));
+        assertThat(CommandResult.line(words)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
     }
 
     @Test
@@ -80,8 +81,8 @@ class CtlTest {
     @Test
     void behindTheLastCommaThereIsNoEndpoint() throws IOException {
         var closed = closedPort();
-        assertThat(Typed.line("get", "a", "--endpoints", closed + ",", "--command-timeout=100ms"))
-                .isEqualTo(Typed.line("get", "a", "--endpoints", closed, "--command-timeout=100ms"));
+        assertThat(CommandResult.line("get", "a", "--endpoints", closed + ",", "--command-timeout=100ms"))
+                .isEqualTo(CommandResult.line("get", "a", "--endpoints", closed, "--command-timeout=100ms"));
     }
 
     private static String closedPort() throws IOException {
@@ -94,10 +95,10 @@ class CtlTest {
     void aSnapshotThatNobodyCanSendIsNotWaitedForWithoutEnd(@TempDir Path directory) throws IOException {
         var closed = closedPort();
         var file = directory.resolve("backup.db").toString();
-        var typed = Typed.line(
+        var commandResult = CommandResult.line(
                 "snapshot", "save", file, "--endpoints", closed, "--dial-timeout=100ms", "--command-timeout=100ms");
-        assertThat(typed)
-                .isEqualTo(new Typed(
+        assertThat(commandResult)
+                .isEqualTo(new CommandResult(
                         2,
                         "",
                         closed + ": connection refused (no member serves there)\nError: context deadline exceeded\n"));
@@ -107,9 +108,9 @@ class CtlTest {
     @Test
     void whyNobodyAnswersStandsBeforeTheErrorThatScriptsKnow() throws IOException {
         var closed = closedPort();
-        var typed = Typed.line("get", "a", "--endpoints", closed, "--command-timeout=100ms");
-        assertThat(typed)
-                .isEqualTo(new Typed(
+        var commandResult = CommandResult.line("get", "a", "--endpoints", closed, "--command-timeout=100ms");
+        assertThat(commandResult)
+                .isEqualTo(new CommandResult(
                         1,
                         "",
                         closed + ": connection refused (no member serves there)\nError: context deadline exceeded\n"));
@@ -117,28 +118,31 @@ class CtlTest {
 
     @Test
     void commandsMayBeShortenedAndFlagsStandAnywhere() {
-        assertThat(Typed.line("--hex", "vers", "-w=json").code()).isZero();
-        assertThat(Typed.line("lease", "grant", "--help").out()).contains("lease grant - Creates leases");
+        assertThat(CommandResult.line("--hex", "vers", "-w=json").code()).isZero();
+        assertThat(CommandResult.line("lease", "grant", "--help").out()).contains("lease grant - Creates leases");
     }
 
     @Test
     void theOldApiIsRefusedInEtcdctlsWordsAndExplained() {
-        var typed = Typed.line(Map.of("ETCDCTL_API", "2"), "get", "a");
-        assertThat(typed.code()).isEqualTo(1);
-        assertThat(typed.err()).startsWith("unsupported API version 2\n(ceteractl has the commands of v3 alone");
-        assertThat(Typed.line(Map.of("ETCDCTL_API", "5"), "get", "a").err()).isEqualTo("unsupported API version 5\n");
-        assertThat(Typed.line(Map.of("ETCDCTL_API", "3"), "version").code()).isZero();
+        var commandResult = CommandResult.line(Map.of("ETCDCTL_API", "2"), "get", "a");
+        assertThat(commandResult.code()).isEqualTo(1);
+        assertThat(commandResult.err())
+                .startsWith("unsupported API version 2\n(ceteractl has the commands of v3 alone");
+        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "5"), "get", "a").err())
+                .isEqualTo("unsupported API version 5\n");
+        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "3"), "version").code())
+                .isZero();
     }
 
     @Test
     void theEnvironmentSetsWhatTheLineDoesNotAndIsWarnedOfWhatNobodyReads() {
         var environment = Map.of("ETCDCTL_ENDPOINTS", "", "ETCDCTL_WRITE_OUT", "bogus", "ETCDCTL_FOO", "1");
-        var typed = Typed.line(environment, "get", "a");
-        assertThat(typed.code()).isEqualTo(4);
-        assertThat(typed.err())
+        var commandResult = CommandResult.line(environment, "get", "a");
+        assertThat(commandResult.code()).isEqualTo(4);
+        assertThat(commandResult.err())
                 .contains(" W | pkg/flags: unrecognized environment variable ETCDCTL_FOO=1\n")
                 .endsWith("Error: unsupported output format\n");
-        assertThat(Typed.line(environment, "get", "a", "-w", "simple", "--endpoints=")
+        assertThat(CommandResult.line(environment, "get", "a", "-w", "simple", "--endpoints=")
                         .err())
                 .contains(
                         "recognized environment variable ETCDCTL_WRITE_OUT, but unused: shadowed by corresponding flag");
@@ -146,8 +150,9 @@ class CtlTest {
 
     @Test
     void debuggingShowsTheFlagsButNoPassword() {
-        var typed = Typed.line("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
-        assertThat(typed.err())
+        var commandResult =
+                CommandResult.line("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
+        assertThat(commandResult.err())
                 .contains("ETCDCTL_COMMAND_TIMEOUT=5s\n", "ETCDCTL_ENDPOINTS=[]\n", "ETCDCTL_USER=root\n")
                 .contains("ETCDCTL_WRITE_OUT=json\n")
                 .doesNotContain("secret");
@@ -155,10 +160,10 @@ class CtlTest {
 
     @Test
     void anUnknownTopicOfHelpIsToldBesideThePage() {
-        var typed = Typed.line("help", "nosuch");
-        assertThat(typed.code()).isZero();
-        assertThat(typed.err()).isEqualTo("Unknown help topic [`nosuch`].");
-        assertThat(typed.out()).startsWith("NAME:\n\tceteractl - A simple command line client for etcd3.\n");
+        var commandResult = CommandResult.line("help", "nosuch");
+        assertThat(commandResult.code()).isZero();
+        assertThat(commandResult.err()).isEqualTo("Unknown help topic [`nosuch`].");
+        assertThat(commandResult.out()).startsWith("NAME:\n\tceteractl - A simple command line client for etcd3.\n");
     }
 
     @Test

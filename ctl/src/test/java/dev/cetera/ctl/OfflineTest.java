@@ -94,16 +94,16 @@ class OfflineTest {
         var database = database("m", 2000, 1900);
         var pairs = pairs(database);
         long before = Files.size(database);
-        assertThat(Typed.line("defrag", "--data-dir", path("m"))).isEqualTo(new Typed(0, "", ""));
+        assertThat(CommandResult.line("defrag", "--data-dir", path("m"))).isEqualTo(new CommandResult(0, "", ""));
         assertThat(Files.size(database)).isLessThan(before / 4);
         assertThat(pairs(database)).isEqualTo(pairs).hasSize(100);
     }
 
     @Test
     void whereThereIsNoDatabaseNoneIsMade() {
-        var typed = Typed.line("defrag", "--data-dir", path("nosuch"));
-        assertThat(typed.code()).isEqualTo(1);
-        assertThat(typed.err())
+        var commandResult = CommandResult.line("defrag", "--data-dir", path("nosuch"));
+        assertThat(commandResult.code()).isEqualTo(1);
+        assertThat(commandResult.err())
                 .isEqualTo("Failed to defragment etcd data[" + path("nosuch") + "] (open "
                         + snap("nosuch").resolve("db") + ": no such file or directory)\n");
         assertThat(directory.resolve("nosuch")).doesNotExist();
@@ -147,8 +147,8 @@ class OfflineTest {
     @Test
     void committedKeysOfTheOldApiBecomeKeysAtTheRevisionsThatTheirIndexesWere() throws IOException {
         log("m", set("/a", "1"), set("/dir/b", "2"), mortal("/m", "3"), set("/a", "4"), set("/late", "5"));
-        assertThat(Typed.line("migrate", "--data-dir", path("m")))
-                .isEqualTo(new Typed(0, "using default transformer\nfinished transforming keys\n", ""));
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m")))
+                .isEqualTo(new CommandResult(0, "using default transformer\nfinished transforming keys\n", ""));
         var database = snap("m").resolve("db");
         assertThat(pairs(database)).containsExactly("/dir/b=2 @ 2, 2", "/m=3 @ 3, 3", "/a=4 @ 4, 4");
         try (var backend = Backend.open(Disk.real(), database)) {
@@ -161,10 +161,10 @@ class OfflineTest {
         log("m", set("/a", "1"), set("/late", "5"));
         var database = snap("m").resolve("db");
         var err = new ByteArrayOutputStream();
-        CompletableFuture<Typed> migration;
+        CompletableFuture<CommandResult> migration;
         try (var _ = Backend.open(Disk.real(), database)) {
-            migration =
-                    CompletableFuture.supplyAsync(() -> Typed.line(Map.of(), err, "migrate", "--data-dir", path("m")));
+            migration = CompletableFuture.supplyAsync(
+                    () -> CommandResult.line(Map.of(), err, "migrate", "--data-dir", path("m")));
             Await.await("it waits", SOON, () -> err.toString(UTF_8).startsWith("waiting for etcd to close"));
             var wal = snap("m").resolveSibling("wal");
             try (var log = Wal.open(Disk.real(), wal, Wal.SnapshotMark.NONE, (_, _) -> {})
@@ -179,7 +179,8 @@ class OfflineTest {
     @Test
     void keysThatWillEndMayBeLeftOut() throws IOException {
         log("m", set("/a", "1"), mortal("/m", "3"), set("/late", "5"));
-        assertThat(Typed.line("migrate", "--no-ttl", "--data-dir", path("m")).code())
+        assertThat(CommandResult.line("migrate", "--no-ttl", "--data-dir", path("m"))
+                        .code())
                 .isZero();
         assertThat(pairs(snap("m").resolve("db"))).containsExactly("/a=1 @ 1, 1");
     }
@@ -187,7 +188,7 @@ class OfflineTest {
     @Test
     void whereThereAreNoKeysOfTheOldApiNothingIsMade() throws IOException {
         log("m", set("/late", "5"));
-        assertThat(Typed.line("migrate", "--data-dir", path("m")).out())
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m")).out())
                 .isEqualTo("using default transformer\nno v2 keys to migrate\n");
         assertThat(snap("m").resolve("db")).doesNotExist();
     }
@@ -196,9 +197,9 @@ class OfflineTest {
     void requestsOfTheNewApiThatOnlyTheLogHasAreNotPassedOver() throws IOException {
         var put = InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance());
         log("m", set("/a", "1"), put.setID(1).build().toByteArray(), set("/late", "5"));
-        var typed = Typed.line("migrate", "--data-dir", path("m"));
-        assertThat(typed.code()).isEqualTo(1);
-        assertThat(typed.err()).startsWith("Error: the log has v3 requests that are not in the database yet;");
+        var commandResult = CommandResult.line("migrate", "--data-dir", path("m"));
+        assertThat(commandResult.code()).isEqualTo(1);
+        assertThat(commandResult.err()).startsWith("Error: the log has v3 requests that are not in the database yet;");
         assertThat(pairs(snap("m").resolve("db"))).isEmpty();
     }
 
@@ -213,16 +214,16 @@ class OfflineTest {
                 printf '\\005\\0\\0\\0\\0\\0\\0\\0\\012\\001k\\030\\011'
                 """);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
-        assertThat(Typed.line("migrate", "--data-dir", path("m"), "--transformer", program.toString()))
-                .isEqualTo(new Typed(0, "finished transforming keys\n", ""));
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m"), "--transformer", program.toString()))
+                .isEqualTo(new CommandResult(0, "finished transforming keys\n", ""));
         assertThat(directory.resolve("transformer.told"))
                 .content()
                 .isEqualTo(
                         "{\"key\":\"/\",\"dir\":true}{\"key\":\"/a\",\"value\":\"1\",\"modifiedIndex\":1,\"createdIndex\":1}");
         assertThat(pairs(snap("m").resolve("db"))).containsExactly("k= @ 0, 9");
         Files.writeString(program, "#!/bin/sh\nexit 3\n");
-        assertThat(Typed.line("migrate", "--data-dir", path("m"), "--transformer", program.toString()))
-                .isEqualTo(new Typed(1, "failed to transform keys\n", "Error: exit status 3\n"));
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m"), "--transformer", program.toString()))
+                .isEqualTo(new CommandResult(1, "failed to transform keys\n", "Error: exit status 3\n"));
     }
 
     // ---- snapshot restore and status ----
@@ -238,9 +239,9 @@ class OfflineTest {
     @Test
     void aSnapshotBecomesADirectoryThatOnlyItsOwnerReads() throws Exception {
         var file = snapshot(0).toString();
-        var typed = Typed.line("snapshot", "restore", file, "--data-dir", path("new"));
-        assertThat(typed.code()).isZero();
-        assertThat(typed.err())
+        var commandResult = CommandResult.line("snapshot", "restore", file, "--data-dir", path("new"));
+        assertThat(commandResult.code()).isZero();
+        assertThat(commandResult.err())
                 .endsWith(" I | etcdserver/membership: added member 8e9e05c52164694d [http://localhost:2380] to cluster"
                         + " cdf818194e3a8c32\n");
         assertThat(pairs(snap("new").resolve("db"))).hasSize(10);
@@ -251,8 +252,8 @@ class OfflineTest {
             assertThat(all.filter(Files::isDirectory))
                     .allSatisfy(each -> assertThat(permissions(each)).isEqualTo("rwx------"));
         }
-        var again = Typed.line("snapshot", "restore", file, "--data-dir", path("new"));
-        assertThat(again).isEqualTo(new Typed(3, "", "Error: data-dir \"" + path("new") + "\" exists\n"));
+        var again = CommandResult.line("snapshot", "restore", file, "--data-dir", path("new"));
+        assertThat(again).isEqualTo(new CommandResult(3, "", "Error: data-dir \"" + path("new") + "\" exists\n"));
     }
 
     private static String permissions(Path file) {
@@ -265,16 +266,17 @@ class OfflineTest {
 
     @Test
     void aSnapshotWithAnotherHashOrNoneIsNotRestoredUnlessThatIsAskedFor() throws Exception {
-        var wrong = Typed.line("snapshot", "restore", snapshot(1).toString(), "--data-dir", path("a"));
+        var wrong = CommandResult.line("snapshot", "restore", snapshot(1).toString(), "--data-dir", path("a"));
         assertThat(wrong.code()).isEqualTo(3);
         assertThat(wrong.err()).startsWith("Error: expected sha256 [").contains("], got [");
         var copied = database("copied", 10, 0).toString();
-        var none = Typed.line("snapshot", "restore", copied, "--data-dir", path("b"));
+        var none = CommandResult.line("snapshot", "restore", copied, "--data-dir", path("b"));
         assertThat(none.code()).isEqualTo(128);
         assertThat(none.err()).isEqualTo("Error: snapshot missing hash but --skip-hash-check=false\n");
-        var forced = Typed.line("snapshot", "restore", copied, "--data-dir", path("c"), "--skip-hash-check");
+        var forced = CommandResult.line("snapshot", "restore", copied, "--data-dir", path("c"), "--skip-hash-check");
         assertThat(forced.code()).isZero();
-        assertThat(Typed.line("snapshot", "status", copied, "-w", "fields").out())
+        assertThat(CommandResult.line("snapshot", "status", copied, "-w", "fields")
+                        .out())
                 .contains("\"Revision\" : 10\n", "\"Keys\" : ");
     }
 
@@ -290,7 +292,7 @@ class OfflineTest {
         try (var golden = OfflineTest.class.getResourceAsStream("/golden/snapshot/" + name + ".snapshot.db")) {
             Files.copy(Objects.requireNonNull(golden, name), file);
         }
-        assertThat(Typed.line("snapshot", "status", file.toString(), "-w", "json"))
-                .isEqualTo(new Typed(0, status + "\n", ""));
+        assertThat(CommandResult.line("snapshot", "status", file.toString(), "-w", "json"))
+                .isEqualTo(new CommandResult(0, status + "\n", ""));
     }
 }

@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// What a step changes is sent by [#flush], once for all steps in between: a hundred proposals become one
 /// append per peer.
-final class Leader implements State {
+final class Leader implements RoleState {
     private final RaftConfig config;
     private final long term;
     private final Log log;
-    private final Writes writes;
+    private final WriteTracker writeTracker;
     private final Outbox outbox;
-    private final Reads reads = new Reads();
+    private final ReadOnlyQueue readOnlyQueue = new ReadOnlyQueue();
 
     /// Index of the first entry of this term. An entry is committed by counting only from here on (§5.4.2);
     /// all before are committed along with it.
     private final long termStart;
 
     private Membership members;
-    private Peer[] peers = {};
+    private Progress[] peers = {};
 
     private final LongUnaryOperator matchOf = this::match;
     private final LongUnaryOperator matchOfOthers = this::matchOfOther;
@@ -54,20 +54,20 @@ final class Leader implements State {
         STEPS_DOWN
     }
 
-    Leader(RaftConfig config, long term, Log log, Writes writes, Outbox outbox, Membership members) {
+    Leader(RaftConfig config, long term, Log log, WriteTracker writeTracker, Outbox outbox, Membership members) {
         this.config = config;
         this.term = term;
         this.log = log;
-        this.writes = writes;
+        this.writeTracker = writeTracker;
         this.outbox = outbox;
         this.members = members;
         pendingConfiguration = log.lastIndex();
         uncommittedBytes = log.bytesIn(log.committed() + 1, log.lastIndex());
         termStart = log.lastIndex() + 1;
-        oldestWriteAtCheck = writes.next();
+        oldestWriteAtCheck = writeTracker.next();
         meetPeers();
-        for (var peer : peers) {
-            peer.active = true;
+        for (var progress : peers) {
+            progress.active = true;
         }
         log.append(new Entry(term, termStart, EntryType.NORMAL, Entry.NO_DATA));
         retireIfRemoved();
@@ -78,33 +78,33 @@ final class Leader implements State {
     /// The leader's own log counts as far as it is durable.
     private long match(long id) {
         if (id == config.id()) {
-            return writes.durable();
+            return writeTracker.durable();
         }
-        var peer = peer(id);
-        return peer == null ? 0 : peer.match;
+        var progress = peer(id);
+        return progress == null ? 0 : progress.match;
     }
 
     /// How far every member has the log, learners and this one included.
     long matchOfAll() {
-        long least = writes.durable();
-        for (var peer : peers) {
-            least = Math.min(least, peer.match);
+        long least = writeTracker.durable();
+        for (var progress : peers) {
+            least = Math.min(least, progress.match);
         }
         return least;
     }
 
     /// As [#match], of those that are there without this member.
     private long matchOfOther(long id) {
-        var peer = peer(id);
-        return peer == null || !peer.active ? 0 : peer.match;
+        var progress = peer(id);
+        return progress == null || !progress.active ? 0 : progress.match;
     }
 
     private long echo(long id) {
         if (id == config.id()) {
-            return reads.round();
+            return readOnlyQueue.round();
         }
-        var peer = peer(id);
-        return peer == null ? 0 : peer.echoedRound;
+        var progress = peer(id);
+        return progress == null ? 0 : progress.echoedRound;
     }
 
     /// Commits what a quorum has by now.
@@ -117,7 +117,7 @@ final class Leader implements State {
         uncommittedBytes -= log.bytesIn(before + 1, reached);
         log.commitTo(reached);
         if (before < termStart) {
-            reads.ripen(reached);
+            readOnlyQueue.ripen(reached);
         }
     }
 
@@ -125,10 +125,10 @@ final class Leader implements State {
         return uncommittedBytes;
     }
 
-    private @Nullable Peer peer(long id) {
-        for (var peer : peers) {
-            if (peer.id == id) {
-                return peer;
+    private @Nullable Progress peer(long id) {
+        for (var progress : peers) {
+            if (progress.id == id) {
+                return progress;
             }
         }
         return null;
@@ -140,16 +140,16 @@ final class Leader implements State {
         return transferee == 0 && members.isVoter(config.id());
     }
 
-    Proposal propose(EntryType type, byte[] data) {
+    ProposalResult propose(EntryType type, byte[] data) {
         if (!takesProposals()) {
-            return new Proposal.Refused(Proposal.Reason.TRANSFERRING);
+            return new ProposalResult.Refused(ProposalResult.Reason.TRANSFERRING);
         }
         if (type != EntryType.NORMAL && (pendingConfiguration > log.applied() || !mayFollowNow(type, data))) {
-            return new Proposal.Refused(Proposal.Reason.CONFIGURATION_PENDING);
+            return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
         }
         // A single proposal of any size fits when nothing else is waiting.
         if (data.length > 0 && uncommittedBytes > 0 && uncommittedBytes > config.maxUncommittedBytes() - data.length) {
-            return new Proposal.Refused(Proposal.Reason.TOO_MUCH_UNCOMMITTED);
+            return new ProposalResult.Refused(ProposalResult.Reason.TOO_MUCH_UNCOMMITTED);
         }
         long index = log.lastIndex() + 1;
         log.append(new Entry(term, index, type, data));
@@ -157,7 +157,7 @@ final class Leader implements State {
         if (type != EntryType.NORMAL) {
             pendingConfiguration = index;
         }
-        return new Proposal.Accepted(term, index);
+        return new ProposalResult.Accepted(term, index);
     }
 
     /// A joint configuration can only be left, and no other can. Of what was forwarded only this is known
@@ -178,24 +178,24 @@ final class Leader implements State {
     // ---- replies ----
 
     void accepted(Message.AppendAccepted reply) {
-        var peer = peer(reply.from());
-        if (peer == null) {
+        var progress = peer(reply.from());
+        if (progress == null) {
             return;
         }
-        peer.active = true;
-        if (reply.index() < peer.match) {
+        progress.active = true;
+        if (reply.index() < progress.match) {
             return;
         }
-        peer.match = reply.index();
-        switch (peer.mode) {
-            case Replication.Probe _ -> peer.mode = stream(peer.match + 1);
+        progress.match = reply.index();
+        switch (progress.mode) {
+            case Replication.Probe _ -> progress.mode = stream(progress.match + 1);
             case Replication.Stream stream -> {
-                stream.inFlight.freeTo(peer.match);
-                stream.next = Math.max(stream.next, peer.match + 1);
+                stream.inFlight.freeTo(progress.match);
+                stream.next = Math.max(stream.next, progress.match + 1);
             }
             case Replication.Snapshot _ -> {
-                if (peer.match >= log.base()) {
-                    peer.mode = stream(peer.match + 1);
+                if (progress.match >= log.base()) {
+                    progress.mode = stream(progress.match + 1);
                 }
             }
         }
@@ -204,13 +204,13 @@ final class Leader implements State {
             asideAt = 0;
             transferToFurthest(matchOfOthers);
         }
-        handOverTo(peer);
+        handOverTo(progress);
     }
 
     /// Tells the peer to take over, if it is the one and has all that there is.
-    private void handOverTo(Peer peer) {
-        if (peer.id == transferee && peer.match == log.lastIndex()) {
-            outbox.atOnce(new Message.TimeoutNow(peer.id, config.id(), term));
+    private void handOverTo(Progress progress) {
+        if (progress.id == transferee && progress.match == log.lastIndex()) {
+            outbox.atOnce(new Message.TimeoutNow(progress.id, config.id(), term));
         }
     }
 
@@ -219,22 +219,22 @@ final class Leader implements State {
     }
 
     void rejected(Message.AppendRejected reply) {
-        var peer = peer(reply.from());
-        if (peer == null) {
+        var progress = peer(reply.from());
+        if (progress == null) {
             return;
         }
-        peer.active = true;
-        switch (peer.mode) {
+        progress.active = true;
+        switch (progress.mode) {
             case Replication.Stream _ -> {
-                if (reply.index() > peer.match) {
-                    peer.mode = new Replication.Probe(peer.match + 1);
+                if (reply.index() > progress.match) {
+                    progress.mode = new Replication.Probe(progress.match + 1);
                 }
             }
             case Replication.Probe probe -> {
                 // A reply to anything but the last probe is late.
                 if (reply.index() == probe.next - 1) {
                     long agree = Math.min(reply.index() - 1, lastThatMayAgree(reply));
-                    probe.next = Math.max(agree, peer.match) + 1;
+                    probe.next = Math.max(agree, progress.match) + 1;
                     probe.awaitingReply = false;
                 }
             }
@@ -251,70 +251,70 @@ final class Leader implements State {
     }
 
     void heartbeatEchoed(Message.HeartbeatReply reply) {
-        var peer = peer(reply.from());
-        if (peer == null) {
+        var progress = peer(reply.from());
+        if (progress == null) {
             return;
         }
-        peer.active = true;
-        long echoed = Reads.decode(reply.context());
-        if (echoed <= reads.round()) {
-            peer.echoedRound = Math.max(peer.echoedRound, echoed);
+        progress.active = true;
+        long echoed = ReadOnlyQueue.decode(reply.context());
+        if (echoed <= readOnlyQueue.round()) {
+            progress.echoedRound = Math.max(progress.echoedRound, echoed);
         }
-        switch (peer.mode) {
+        switch (progress.mode) {
             case Replication.Probe probe -> probe.awaitingReply = false;
             case Replication.Stream stream -> {
                 if (stream.inFlight.isFull()) {
                     stream.inFlight.freeFirst();
                 }
-                stream.nudge = peer.match < log.lastIndex();
+                stream.nudge = progress.match < log.lastIndex();
             }
             case Replication.Snapshot _ -> {}
         }
         // It may have been told before it could, as long as it had to apply a change of the configuration.
-        handOverTo(peer);
+        handOverTo(progress);
     }
 
     void unreachable(long id) {
-        var peer = peer(id);
-        if (peer != null && peer.mode instanceof Replication.Stream) {
-            peer.mode = new Replication.Probe(peer.match + 1);
+        var progress = peer(id);
+        if (progress != null && progress.mode instanceof Replication.Stream) {
+            progress.mode = new Replication.Probe(progress.match + 1);
         }
     }
 
     void snapshotSent(long id) {
-        var peer = peer(id);
-        if (peer != null && peer.mode instanceof Replication.Snapshot(long index)) {
-            probeAfterSnapshot(peer, Math.max(peer.match, index) + 1);
+        var progress = peer(id);
+        if (progress != null && progress.mode instanceof Replication.Snapshot(long index)) {
+            probeAfterSnapshot(progress, Math.max(progress.match, index) + 1);
         }
     }
 
     void snapshotFailed(long id) {
-        var peer = peer(id);
-        if (peer != null && peer.mode instanceof Replication.Snapshot) {
-            probeAfterSnapshot(peer, peer.match + 1);
+        var progress = peer(id);
+        if (progress != null && progress.mode instanceof Replication.Snapshot) {
+            probeAfterSnapshot(progress, progress.match + 1);
         }
     }
 
     /// Waits for a sign of life first: the peer needs time to install it, or to recover.
-    private static void probeAfterSnapshot(Peer peer, long next) {
+    private static void probeAfterSnapshot(Progress progress, long next) {
         var probe = new Replication.Probe(next);
         probe.awaitingReply = true;
-        peer.mode = probe;
+        progress.mode = probe;
     }
 
     // ---- reads ----
 
     void readIndex(long from, byte[] context) {
         if (log.committed() < termStart) {
-            reads.askEarly(from, context);
+            readOnlyQueue.askEarly(from, context);
         } else {
-            reads.ask(from, context, log.committed());
+            readOnlyQueue.ask(from, context, log.committed());
         }
     }
 
     private void answer(long from, byte[] context, long index) {
         if (from == config.id()) {
-            outbox.answer(new ReadState(Reads.decode(context), index));
+            outbox.answer(new ReadState(ReadOnlyQueue.decode(context), index));
         } else {
             outbox.atOnce(new Message.ReadIndexReply(from, config.id(), term, index, context));
         }
@@ -328,13 +328,13 @@ final class Leader implements State {
             return;
         }
         transferee = 0;
-        var peer = peer(target);
-        if (peer == null) {
+        var progress = peer(target);
+        if (progress == null) {
             return;
         }
         transferee = target;
         ticksOfTransfer = 0;
-        handOverTo(peer);
+        handOverTo(progress);
     }
 
     void reconfigure(Membership changed) {
@@ -368,9 +368,10 @@ final class Leader implements State {
 
     private void transferToFurthest(LongUnaryOperator reached) {
         long best = 0;
-        for (var peer : peers) {
-            if (members.isVoter(peer.id) && (best == 0 || reached.applyAsLong(peer.id) > reached.applyAsLong(best))) {
-                best = peer.id;
+        for (var progress : peers) {
+            if (members.isVoter(progress.id)
+                    && (best == 0 || reached.applyAsLong(progress.id) > reached.applyAsLong(best))) {
+                best = progress.id;
             }
         }
         if (best != 0) {
@@ -379,7 +380,7 @@ final class Leader implements State {
     }
 
     private void meetPeers() {
-        var met = new Peer[members.isMember(config.id()) ? members.all().length - 1 : members.all().length];
+        var met = new Progress[members.isMember(config.id()) ? members.all().length - 1 : members.all().length];
         int n = 0;
         for (long id : members.all()) {
             if (id != config.id()) {
@@ -391,10 +392,10 @@ final class Leader implements State {
     }
 
     /// A newcomer counts as active until the next check, so that adding it doesn't bring the leader down.
-    private Peer newPeer(long id) {
-        var peer = new Peer(id, log.lastIndex() + 1);
-        peer.active = true;
-        return peer;
+    private Progress newPeer(long id) {
+        var progress = new Progress(id, log.lastIndex() + 1);
+        progress.active = true;
+        return progress;
     }
 
     Tick tick() {
@@ -421,77 +422,77 @@ final class Leader implements State {
     /// Whether a quorum was heard of since the last check, and this member's own disk has not stood still for
     /// as long: others may do better then.
     private boolean mayGoOn() {
-        boolean diskHangs = !members.isAlone(config.id()) && writes.oldestOutstanding() == oldestWriteAtCheck;
-        oldestWriteAtCheck = writes.isIdle() ? 0 : writes.oldestOutstanding();
-        var verdict = members.verdict(id -> {
-            var peer = peer(id);
-            boolean active = peer == null ? id == config.id() : peer.active;
-            return active ? Quorum.Answer.YES : Quorum.Answer.NO;
+        boolean diskHangs = !members.isAlone(config.id()) && writeTracker.oldestOutstanding() == oldestWriteAtCheck;
+        oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstanding();
+        var voteResult = members.verdict(id -> {
+            var progress = peer(id);
+            boolean active = progress == null ? id == config.id() : progress.active;
+            return active ? Quorum.Vote.YES : Quorum.Vote.NO;
         });
-        for (var peer : peers) {
-            peer.active = false;
+        for (var progress : peers) {
+            progress.active = false;
         }
-        return verdict == Quorum.Verdict.WON && !diskHangs;
+        return voteResult == Quorum.VoteResult.WON && !diskHangs;
     }
 
     // ---- sending ----
 
     private void heartbeat() {
-        byte[] context = reads.context();
-        for (var peer : peers) {
+        byte[] context = readOnlyQueue.context();
+        for (var progress : peers) {
             // Beyond its match the peer may hold entries of others, which must not be taken for committed.
-            long commit = Math.min(peer.match, writes.sureCommit(members, log));
-            outbox.atOnce(new Message.Heartbeat(peer.id, config.id(), term, commit, context));
+            long commit = Math.min(progress.match, writeTracker.sureCommit(members, log));
+            outbox.atOnce(new Message.Heartbeat(progress.id, config.id(), term, commit, context));
         }
     }
 
     /// Sends what the steps since the last time have made necessary, and answers the reads that are confirmed.
     void flush() {
-        if (reads.beginRound()) {
+        if (readOnlyQueue.beginRound()) {
             heartbeat();
         }
-        reads.confirm(members, echoOf, this::answer);
-        for (var peer : peers) {
-            feed(peer);
+        readOnlyQueue.confirm(members, echoOf, this::answer);
+        for (var progress : peers) {
+            feed(progress);
         }
     }
 
-    private void feed(Peer peer) {
-        while (wantsAppend(peer)) {
-            append(peer);
+    private void feed(Progress progress) {
+        while (wantsAppend(progress)) {
+            append(progress);
         }
     }
 
-    private boolean wantsAppend(Peer peer) {
-        boolean newsOfCommit = peer.toldCommit < writes.sureCommit(members, log);
-        return switch (peer.mode) {
-            case Replication.Probe probe -> !probe.awaitingReply && (peer.match < log.lastIndex() || newsOfCommit);
+    private boolean wantsAppend(Progress progress) {
+        boolean newsOfCommit = progress.toldCommit < writeTracker.sureCommit(members, log);
+        return switch (progress.mode) {
+            case Replication.Probe probe -> !probe.awaitingReply && (progress.match < log.lastIndex() || newsOfCommit);
             case Replication.Stream stream ->
                 !stream.inFlight.isFull() && (stream.next <= log.lastIndex() || newsOfCommit || stream.nudge);
             case Replication.Snapshot _ -> false;
         };
     }
 
-    private void append(Peer peer) {
-        switch (peer.mode) {
+    private void append(Progress progress) {
+        switch (progress.mode) {
             case Replication.Probe probe -> {
                 if (probe.next > log.base()) {
-                    sendAppend(peer, probe.next);
+                    sendAppend(progress, probe.next);
                     probe.awaitingReply = true;
                 } else {
-                    sendSnapshot(peer);
+                    sendSnapshot(progress);
                 }
             }
             case Replication.Stream stream -> {
                 if (stream.next > log.base()) {
-                    long last = sendAppend(peer, stream.next);
+                    long last = sendAppend(progress, stream.next);
                     stream.nudge = false;
                     if (last >= stream.next) {
                         stream.inFlight.add(last);
                         stream.next = last + 1;
                     }
                 } else {
-                    sendSnapshot(peer);
+                    sendSnapshot(progress);
                 }
             }
             case Replication.Snapshot _ -> throw new IllegalStateException("an append during a snapshot");
@@ -499,25 +500,26 @@ final class Leader implements State {
     }
 
     /// The index of the last entry sent, `next - 1` for none.
-    private long sendAppend(Peer peer, long next) {
+    private long sendAppend(Progress progress, long next) {
         var entries = log.sliceWithin(next, config.maxMessageBytes());
-        long commit = writes.sureCommit(members, log);
-        outbox.atOnce(new Message.Append(peer.id, config.id(), term, log.termAt(next - 1), next - 1, entries, commit));
-        peer.toldCommit = commit;
+        long commit = writeTracker.sureCommit(members, log);
+        outbox.atOnce(
+                new Message.Append(progress.id, config.id(), term, log.termAt(next - 1), next - 1, entries, commit));
+        progress.toldCommit = commit;
         return next - 1 + entries.size();
     }
 
-    private void sendSnapshot(Peer peer) {
-        if (!peer.active) {
+    private void sendSnapshot(Progress progress) {
+        if (!progress.active) {
             // It would be made for nobody. The reply to a heartbeat brings us back here.
             var probe = new Replication.Probe(log.base());
             probe.awaitingReply = true;
-            peer.mode = probe;
+            progress.mode = probe;
             return;
         }
         long index = log.applied();
         var meta = new SnapshotMeta(index, log.termAt(index), members.conf());
-        outbox.atOnce(new Message.InstallSnapshot(peer.id, config.id(), term, new Snapshot(meta, Entry.NO_DATA)));
-        peer.mode = new Replication.Snapshot(index);
+        outbox.atOnce(new Message.InstallSnapshot(progress.id, config.id(), term, new Snapshot(meta, Entry.NO_DATA)));
+        progress.mode = new Replication.Snapshot(index);
     }
 }

@@ -87,13 +87,13 @@ final class Membership {
         return Math.min(Quorum.reached(voters, valueOf), Quorum.reached(outgoing, valueOf));
     }
 
-    Quorum.Verdict verdict(Quorum.Answers answers) {
-        var one = Quorum.verdict(voters, answers);
-        var other = Quorum.verdict(outgoing, answers);
-        if (one == Quorum.Verdict.LOST || other == Quorum.Verdict.LOST) {
-            return Quorum.Verdict.LOST;
+    Quorum.VoteResult verdict(Quorum.Votes votes) {
+        var one = Quorum.verdict(voters, votes);
+        var other = Quorum.verdict(outgoing, votes);
+        if (one == Quorum.VoteResult.LOST || other == Quorum.VoteResult.LOST) {
+            return Quorum.VoteResult.LOST;
         }
-        return one == Quorum.Verdict.WON ? other : one;
+        return one == Quorum.VoteResult.WON ? other : one;
     }
 
     /// The configuration after `change`; this one when it is joint, because only one that is not may change

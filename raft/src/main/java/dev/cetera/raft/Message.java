@@ -87,13 +87,13 @@ public sealed interface Message {
             implements Message {}
 
     /// What a reply is about.
-    enum Ballot {
+    enum VoteKind {
         PRE_VOTE,
         VOTE
     }
 
     /// `term` is the request's when granted, else the sender's own.
-    record VoteReply(long to, long from, long term, Ballot ballot, boolean granted) implements Message {}
+    record VoteReply(long to, long from, long term, VoteKind ballot, boolean granted) implements Message {}
 
     /// Replaces the receiver's log and state. As it leaves [Ready#send] the data is empty and the metadata
     /// says which index is enough; whoever transports it fills in a snapshot at that index or later.

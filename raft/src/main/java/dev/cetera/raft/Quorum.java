@@ -7,22 +7,22 @@ import java.util.function.LongUnaryOperator;
 final class Quorum {
     private Quorum() {}
 
-    enum Verdict {
+    enum VoteResult {
         WON,
         LOST,
         OPEN
     }
 
     /// What one voter has said.
-    enum Answer {
+    enum Vote {
         YES,
         NO,
         NONE
     }
 
     @FunctionalInterface
-    interface Answers {
-        Answer of(long voter);
+    interface Votes {
+        Vote of(long voter);
     }
 
     /// The highest value that a quorum has reached; no voters stand in nobody's way.
@@ -41,20 +41,20 @@ final class Quorum {
         return values[values.length - majority(voters.length)];
     }
 
-    static Verdict verdict(long[] voters, Answers answers) {
+    static VoteResult verdict(long[] voters, Votes votes) {
         int yes = 0;
         int no = 0;
         for (long voter : voters) {
-            switch (answers.of(voter)) {
+            switch (votes.of(voter)) {
                 case YES -> yes++;
                 case NO -> no++;
                 case NONE -> {}
             }
         }
         if (voters.length == 0 || yes >= majority(voters.length)) {
-            return Verdict.WON;
+            return VoteResult.WON;
         }
-        return voters.length - no < majority(voters.length) ? Verdict.LOST : Verdict.OPEN;
+        return voters.length - no < majority(voters.length) ? VoteResult.LOST : VoteResult.OPEN;
     }
 
     private static int majority(int voters) {

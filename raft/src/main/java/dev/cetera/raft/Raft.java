@@ -1,9 +1,9 @@
 package dev.cetera.raft;
 
-import dev.cetera.raft.Message.Ballot;
 import dev.cetera.raft.Message.Campaign;
-import dev.cetera.raft.State.Candidate;
-import dev.cetera.raft.State.Follower;
+import dev.cetera.raft.Message.VoteKind;
+import dev.cetera.raft.RoleState.Candidate;
+import dev.cetera.raft.RoleState.Follower;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ public final class Raft {
 
     // ---- what it does at the moment ----
 
-    private State state = new Follower(0);
+    private RoleState state = new Follower(0);
 
     /// Since the last sign of a leader, or of a candidate that got the vote; at most the timeout. It starts
     /// over only with an election that takes place: a member that may not campaign must not claim that it
@@ -40,9 +40,9 @@ public final class Raft {
 
     // ---- what it asks of the world ----
 
-    private final Writes writes;
+    private final WriteTracker writeTracker;
     private final Outbox outbox;
-    private final Intake intake;
+    private final LogReceiver logReceiver;
 
     /// Indexes of the configuration changes that were handed out and not yet confirmed by [#confChanged].
     private final ArrayDeque<Long> changing = new ArrayDeque<>();
@@ -53,7 +53,7 @@ public final class Raft {
     /// Starts as a follower.
     ///
     /// @throws IllegalStateException when what was recovered contradicts itself
-    public Raft(RaftConfig config, Recovered recovered) {
+    public Raft(RaftConfig config, RecoveredState recovered) {
         this.config = config;
         // Members with the same seed would campaign at the same moment, time after time.
         random = new SplittableRandom(config.seed() ^ Long.reverse(config.id()));
@@ -63,9 +63,10 @@ public final class Raft {
         term = Math.max(remembered.term(), log.lastTerm());
         vote = term == remembered.term() ? remembered.vote() : 0;
         members = new Membership(recovered.snapshot().conf());
-        writes = new Writes(new HardState(remembered.term(), remembered.vote(), log.committed()), log.lastIndex());
+        writeTracker =
+                new WriteTracker(new HardState(remembered.term(), remembered.vote(), log.committed()), log.lastIndex());
         outbox = new Outbox(config.id());
-        intake = new Intake(config.id(), log, writes, outbox);
+        logReceiver = new LogReceiver(config.id(), log, writeTracker, outbox);
         drawTimeout();
     }
 
@@ -98,12 +99,12 @@ public final class Raft {
     /// A message from a peer has arrived.
     ///
     /// @return why it was refused, null when it was not
-    public @Nullable Objection step(Message message) {
-        var objection = Inspection.of(message, config.id(), term, state, log);
-        if (objection == null && !isReplyOfStranger(message)) {
+    public @Nullable StepError step(Message message) {
+        var stepError = MessageValidator.of(message, config.id(), term, state, log);
+        if (stepError == null && !isReplyOfStranger(message)) {
             take(message);
         }
-        return objection;
+        return stepError;
     }
 
     /// This member asks only those whom it knows; answers of others, as of members that were removed, are
@@ -132,11 +133,11 @@ public final class Raft {
                     // It goes on leading.
                     takesOverInTerm = 0;
                 }
-                intake.append(append);
+                logReceiver.append(append);
             }
             case Message.Heartbeat heartbeat -> {
                 followLeader(heartbeat.from());
-                intake.heartbeat(heartbeat);
+                logReceiver.heartbeat(heartbeat);
             }
             case Message.InstallSnapshot install -> {
                 followLeader(install.from());
@@ -163,7 +164,7 @@ public final class Raft {
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
             outbox.atOnce(new Message.AppendAccepted(message.from(), config.id(), term, 0));
         } else if (message instanceof Message.VoteRequest request && request.campaign() == Campaign.PRE_VOTE) {
-            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), term, Ballot.PRE_VOTE, false));
+            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), term, VoteKind.PRE_VOTE, false));
         }
     }
 
@@ -175,7 +176,7 @@ public final class Raft {
                 return false;
             }
             case Message.VoteRequest request when request.campaign() == Campaign.PRE_VOTE -> {}
-            case Message.VoteReply reply when reply.ballot() == Ballot.PRE_VOTE && reply.granted() -> {}
+            case Message.VoteReply reply when reply.ballot() == VoteKind.PRE_VOTE && reply.granted() -> {}
             case Message.Append _, Message.Heartbeat _, Message.InstallSnapshot _ ->
                 follow(message.term(), message.from());
             default -> follow(message.term(), 0);
@@ -218,7 +219,7 @@ public final class Raft {
     private void install(Message.InstallSnapshot install) {
         // Changes that wait are older than the snapshot and would be mistaken for newer ones. The leader tries
         // again.
-        if (changing.isEmpty() && intake.install(install)) {
+        if (changing.isEmpty() && logReceiver.install(install)) {
             members = new Membership(install.snapshot().meta().conf());
         }
     }
@@ -255,11 +256,11 @@ public final class Raft {
             return;
         }
         long electionTerm = term + 1;
-        var candidate = new Candidate(campaign, writes.next());
+        var candidate = new Candidate(campaign, writeTracker.next());
         state = candidate;
         drawTimeout();
         if (campaign == Campaign.PRE_VOTE) {
-            candidate.record(config.id(), Quorum.Answer.YES);
+            candidate.record(config.id(), Quorum.Vote.YES);
         } else {
             term = electionTerm;
             vote = config.id();
@@ -286,7 +287,7 @@ public final class Raft {
                 if (candidate.campaign == Campaign.PRE_VOTE) {
                     stand(Campaign.ELECTION);
                 } else {
-                    state = new Leader(config, term, log, writes, outbox, members);
+                    state = new Leader(config, term, log, writeTracker, outbox, members);
                 }
             }
         }
@@ -298,13 +299,13 @@ public final class Raft {
         boolean granted = free && log.isNoNewerThan(request.lastTerm(), request.lastIndex());
         long replyTerm = granted ? request.term() : term;
         if (preVote) {
-            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), replyTerm, Ballot.PRE_VOTE, granted));
+            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.PRE_VOTE, granted));
         } else {
             if (granted) {
                 vote = request.from();
                 ticksOfSilence = 0;
             }
-            outbox.whenDurable(new Message.VoteReply(request.from(), config.id(), replyTerm, Ballot.VOTE, granted));
+            outbox.whenDurable(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.VOTE, granted));
         }
         if (free && !granted) {
             standForLackOfVoters(request.from());
@@ -326,11 +327,11 @@ public final class Raft {
             return;
         }
         // Members of etcd 3.2 promise a vote under their own term.
-        boolean ofAnotherTerm = reply.ballot() == Ballot.PRE_VOTE && reply.granted() && reply.term() - term > 1;
+        boolean ofAnotherTerm = reply.ballot() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
         if (ofAnotherTerm || !members.isVoter(reply.from())) {
             return;
         }
-        candidate.record(reply.from(), reply.granted() ? Quorum.Answer.YES : Quorum.Answer.NO);
+        candidate.record(reply.from(), reply.granted() ? Quorum.Vote.YES : Quorum.Vote.NO);
         judge(candidate);
     }
 
@@ -355,37 +356,37 @@ public final class Raft {
     // ---- proposals and reads ----
 
     /// Proposes a request to the state machine.
-    public Proposal propose(byte[] data) {
+    public ProposalResult propose(byte[] data) {
         return propose(EntryType.NORMAL, data);
     }
 
     /// Proposes a change of the configuration; `encoded` is what stands in the log for it. A change that would
     /// leave no voter is refused.
-    public Proposal proposeConfChange(ConfChange change, byte[] encoded) {
+    public ProposalResult proposeConfChange(ConfChange change, byte[] encoded) {
         if (members.hasVoters() && !members.with(change).hasVoters()) {
-            return new Proposal.Refused(Proposal.Reason.LAST_VOTER);
+            return new ProposalResult.Refused(ProposalResult.Reason.LAST_VOTER);
         }
         return propose(EntryType.CONF_CHANGE, encoded);
     }
 
     /// As [#proposeConfChange(ConfChange, byte[])], for a change in the newer form. Only where all members
     /// understand it.
-    public Proposal proposeConfChange(ConfChangeV2 change, byte[] encoded) {
+    public ProposalResult proposeConfChange(ConfChangeV2 change, byte[] encoded) {
         if (change.leavesJoint() != members.isJoint()) {
-            return new Proposal.Refused(Proposal.Reason.CONFIGURATION_PENDING);
+            return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
         }
         return propose(EntryType.CONF_CHANGE_V2, encoded);
     }
 
-    private Proposal propose(EntryType type, byte[] data) {
+    private ProposalResult propose(EntryType type, byte[] data) {
         return switch (state) {
             case Leader leader -> leader.propose(type, data);
             case Follower(long leader)
             when leader != 0 -> {
                 outbox.forward(leader, new Message.Payload(type, data));
-                yield new Proposal.Forwarded(leader);
+                yield new ProposalResult.Forwarded(leader);
             }
-            case Follower _, Candidate _ -> new Proposal.Refused(Proposal.Reason.NO_LEADER);
+            case Follower _, Candidate _ -> new ProposalResult.Refused(ProposalResult.Reason.NO_LEADER);
         };
     }
 
@@ -417,7 +418,7 @@ public final class Raft {
     /// Asks for an index that is safe to read at; the answer arrives in [Ready#reads], or never, when the
     /// leader changes or there is none. `requestId` should be new and is not 0.
     public void readIndex(long requestId) {
-        readIndexAsked(new Message.ReadIndex(config.id(), config.id(), Reads.encode(requestId)));
+        readIndexAsked(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
     }
 
     /// Another member's question that comes to a follower was meant for the leader that it was. It ends here,
@@ -434,7 +435,7 @@ public final class Raft {
     }
 
     private void readIndexAnswered(Message.ReadIndexReply reply) {
-        long requestId = Reads.decode(reply.context());
+        long requestId = ReadOnlyQueue.decode(reply.context());
         if (requestId != 0 && state instanceof Follower(long leader) && leader == reply.from()) {
             outbox.answer(new ReadState(requestId, reply.index()));
         }
@@ -444,12 +445,12 @@ public final class Raft {
 
     /// Hands back the receipt of a write that is durable now, and all before it.
     public void persisted(Persisted done) {
-        writes.persisted(done);
+        writeTracker.persisted(done);
         switch (state) {
             case Leader leader -> leader.count();
             case Candidate candidate
-            when candidate.ballot() == Ballot.VOTE && done.sequence() >= candidate.ownVoteWrite -> {
-                candidate.record(config.id(), Quorum.Answer.YES);
+            when candidate.ballot() == VoteKind.VOTE && done.sequence() >= candidate.ownVoteWrite -> {
+                candidate.record(config.id(), Quorum.Vote.YES);
                 judge(candidate);
             }
             case Candidate _, Follower _ -> {}
@@ -557,7 +558,7 @@ public final class Raft {
     /// Collects what is to be done. Never the same thing twice.
     public Ready ready() {
         flush();
-        if (outbox.hasWaiting() && !hasWrite() && writes.isIdle()) {
+        if (outbox.hasWaiting() && !hasWrite() && writeTracker.isIdle()) {
             outbox.releaseWaiting();
         }
         var write = hasWrite() || outbox.hasWaiting() ? takeWrite() : null;
@@ -571,31 +572,33 @@ public final class Raft {
     }
 
     private long applicable() {
-        return Math.min(writes.sureCommit(members, log), writes.durable());
+        return Math.min(writeTracker.sureCommit(members, log), writeTracker.durable());
     }
 
     private boolean hasWrite() {
-        return writes.written() < log.lastIndex()
-                || intake.hasSnapshot()
-                || writes.hardState().commit() != log.committed()
+        return writeTracker.written() < log.lastIndex()
+                || logReceiver.hasSnapshot()
+                || writeTracker.hardState().commit() != log.committed()
                 || hasNewPromise();
     }
 
     private boolean hasNewPromise() {
-        return writes.hardState().term() != term || writes.hardState().vote() != vote;
+        return writeTracker.hardState().term() != term
+                || writeTracker.hardState().vote() != vote;
     }
 
     private Ready.Write takeWrite() {
-        var entries = log.slice(writes.written() + 1, log.lastIndex());
-        var snapshot = intake.takeSnapshot();
+        var entries = log.slice(writeTracker.written() + 1, log.lastIndex());
+        var snapshot = logReceiver.takeSnapshot();
         boolean sync = !entries.isEmpty() || snapshot != null || hasNewPromise() || commitsChangeOfPair();
         var hardState = new HardState(term, vote, log.committed());
-        var done = writes.issue(hardState, log.lastIndex());
+        var done = writeTracker.issue(hardState, log.lastIndex());
         return new Ready.Write(hardState, entries, snapshot, outbox.takeWhenDurable(), done, sync);
     }
 
     private boolean commitsChangeOfPair() {
-        return members.isPair() && log.changesConfiguration(writes.hardState().commit() + 1, log.committed());
+        return members.isPair()
+                && log.changesConfiguration(writeTracker.hardState().commit() + 1, log.committed());
     }
 
     public Status status() {
@@ -605,7 +608,7 @@ public final class Raft {
     private Role role() {
         return switch (state) {
             case Follower _ -> Role.FOLLOWER;
-            case Candidate candidate -> candidate.ballot() == Ballot.PRE_VOTE ? Role.PRE_CANDIDATE : Role.CANDIDATE;
+            case Candidate candidate -> candidate.ballot() == VoteKind.PRE_VOTE ? Role.PRE_CANDIDATE : Role.CANDIDATE;
             case Leader _ -> Role.LEADER;
         };
     }

@@ -23,7 +23,7 @@ sealed interface Replication {
     /// The logs agree up to `match`; entries are sent ahead without waiting for replies.
     final class Stream implements Replication {
         long next;
-        final Window inFlight;
+        final Inflights inFlight;
 
         /// Send something even if there is nothing new: a reply to it will show whether the last append was
         /// lost.
@@ -31,7 +31,7 @@ sealed interface Replication {
 
         Stream(long next, int maxInFlight) {
             this.next = next;
-            this.inFlight = new Window(maxInFlight);
+            this.inFlight = new Inflights(maxInFlight);
         }
     }
 

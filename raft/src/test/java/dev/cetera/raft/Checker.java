@@ -83,9 +83,9 @@ final class Checker {
         if (trust == Trust.NONE) {
             return;
         }
-        if (message instanceof Message.VoteReply(long to, long from, long term, var ballot, boolean granted)
+        if (message instanceof Message.VoteReply(long to, long from, long term, var voteKind, boolean granted)
                 && granted
-                && ballot == Message.Ballot.VOTE) {
+                && voteKind == Message.VoteKind.VOTE) {
             Long before = votes.putIfAbsent(new Ballot(from, term), to);
             require(before == null || before == to, from + " votes for " + to + " and " + before + " in " + term);
         }

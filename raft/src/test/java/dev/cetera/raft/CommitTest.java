@@ -60,11 +60,11 @@ final class CommitTest {
             var random = new Random(seed);
             var conf = conf(random);
             var terms = random.longs(random.nextInt(5), 1, 4).sorted().toArray();
-            var member = new LoneMember(RaftConfig.defaults(1, seed), LoneMember.recovered(conf, 0, 1, terms));
+            var member = new IsolatedMember(RaftConfig.defaults(1, seed), IsolatedMember.recovered(conf, 0, 1, terms));
             member.raft.campaign();
             member.settle();
             for (long id = 2; id <= 7 && member.role() != Role.LEADER; id++) {
-                member.hears(LoneMember.vote(id, member.term()));
+                member.hears(IsolatedMember.vote(id, member.term()));
             }
             var raft = member.raft;
             assertThat(member.role()).as("seed %d: %s", seed, conf).isEqualTo(Role.LEADER);
@@ -76,7 +76,7 @@ final class CommitTest {
             Ready.Write pending = null;
             for (int step = 0; step < 30; step++) {
                 switch (random.nextInt(4)) {
-                    case 0 -> raft.propose(LoneMember.DATA);
+                    case 0 -> raft.propose(IsolatedMember.DATA);
                     case 1 -> {
                         // The leader's own disk takes its time.
                         if (pending != null) {
@@ -88,7 +88,7 @@ final class CommitTest {
                     default -> {
                         long id = 2L + random.nextInt(6);
                         long index = random.nextLong(raft.lastIndex() + 1);
-                        raft.step(LoneMember.accepted(id, member.term(), index));
+                        raft.step(IsolatedMember.accepted(id, member.term(), index));
                         has.merge(id, index, Math::max);
                     }
                 }

@@ -110,7 +110,7 @@ final class FakeMember {
                 seed);
         long base = snapshot.meta().index();
         var log = entries.stream().filter(entry -> entry.index() > base).toList();
-        raft = new Raft(config, new Recovered(hardState, snapshot.meta(), log, from));
+        raft = new Raft(config, new RecoveredState(hardState, snapshot.meta(), log, from));
         log.stream()
                 .filter(entry -> entry.index() <= from && entry.type() != EntryType.NORMAL)
                 .forEach(this::confChanged);
@@ -300,12 +300,12 @@ final class FakeMember {
         return new ConfChangeV2(transition, singles, Entry.NO_DATA);
     }
 
-    Proposal proposeV2(String text) {
+    ProposalResult proposeV2(String text) {
         byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
         return raft().proposeConfChange(decodeV2(encoded), encoded);
     }
 
-    Proposal propose(ConfChange.Type type, long nodeId) {
+    ProposalResult propose(ConfChange.Type type, long nodeId) {
         byte[] encoded = encode(type, nodeId);
         return raft().proposeConfChange(decode(encoded), encoded);
     }

@@ -27,7 +27,7 @@ final class HostileMessagesTest {
 
     private final FakeCluster cluster = new FakeCluster(Checker.Trust.NONE);
     private final Map<Long, Memory> memories = new HashMap<>();
-    private final Map<Objection.Reason, Integer> objections = new EnumMap<>(Objection.Reason.class);
+    private final Map<StepError.Reason, Integer> objections = new EnumMap<>(StepError.Reason.class);
     private final Map<Role, Integer> roles = new EnumMap<>(Role.class);
     private int taken;
 
@@ -111,13 +111,13 @@ final class HostileMessagesTest {
     private void attack(FakeMember member, Random random) {
         var before = member.raft().status();
         var terms = terms(member);
-        var objection = member.raft().step(message(member, random));
-        if (objection == null) {
+        var stepError = member.raft().step(message(member, random));
+        if (stepError == null) {
             taken++;
         } else {
-            objections.merge(objection.reason(), 1, Integer::sum);
-            assertThat(member.raft().status()).as(objection.text()).isEqualTo(before);
-            assertThat(terms(member)).as(objection.text()).isEqualTo(terms);
+            objections.merge(stepError.reason(), 1, Integer::sum);
+            assertThat(member.raft().status()).as(stepError.text()).isEqualTo(before);
+            assertThat(terms(member)).as(stepError.text()).isEqualTo(terms);
         }
     }
 
@@ -169,7 +169,7 @@ final class HostileMessagesTest {
         long term = near(now.term(), random);
         long index = near(random.nextBoolean() ? now.commit() : now.lastIndex(), random);
         long other = near(random.nextBoolean() ? now.commit() : now.lastIndex(), random);
-        byte[] context = random.nextBoolean() ? Reads.encode(random.nextInt(5)) : new byte[random.nextInt(12)];
+        byte[] context = random.nextBoolean() ? ReadOnlyQueue.encode(random.nextInt(5)) : new byte[random.nextInt(12)];
         return switch (random.nextInt(14)) {
             case 0, 1 -> {
                 long prevTerm = random.nextInt(4) != 0 ? termAt(to, index, now.term()) : near(term, random);
@@ -179,7 +179,8 @@ final class HostileMessagesTest {
             case 3 -> new Message.AppendAccepted(me, from, term, index);
             case 4 -> new Message.AppendRejected(me, from, term, index, other, near(term, random));
             case 5 -> new Message.VoteRequest(me, from, term, any(Message.Campaign.values(), random), term - 1, index);
-            case 6 -> new Message.VoteReply(me, from, term, any(Message.Ballot.values(), random), random.nextBoolean());
+            case 6 ->
+                new Message.VoteReply(me, from, term, any(Message.VoteKind.values(), random), random.nextBoolean());
             case 7 -> {
                 var voters = new ArrayList<Long>();
                 for (long id = 1; id <= 4; id++) {
@@ -252,7 +253,7 @@ final class HostileMessagesTest {
     @Test
     void noMessageMakesAMemberThrowOrGoBackOnItsWord() {
         int taken = 0;
-        var objections = new EnumMap<Objection.Reason, Integer>(Objection.Reason.class);
+        var objections = new EnumMap<StepError.Reason, Integer>(StepError.Reason.class);
         var roles = new EnumMap<Role, Integer>(Role.class);
         for (long seed = 0; seed < SEEDS; seed++) {
             try {
@@ -265,7 +266,7 @@ final class HostileMessagesTest {
             }
         }
         assertThat(taken).isGreaterThan(SEEDS * 50);
-        assertThat(objections.keySet()).containsExactlyInAnyOrder(Objection.Reason.values());
+        assertThat(objections.keySet()).containsExactlyInAnyOrder(StepError.Reason.values());
         assertThat(roles.keySet()).containsExactlyInAnyOrder(Role.values());
     }
 }

@@ -243,7 +243,7 @@ final class PaperClusterTest {
         cluster.add(config(4));
         cluster.add(config(5));
         elect(1);
-        assertThat(cluster.member(1).proposeV2("!+4,+5,-2,-3")).isInstanceOf(Proposal.Accepted.class);
+        assertThat(cluster.member(1).proposeV2("!+4,+5,-2,-3")).isInstanceOf(ProposalResult.Accepted.class);
         cluster.settle();
         heartbeats(1);
         assertThat(cluster.member(1).raft().confState())
@@ -296,7 +296,7 @@ final class PaperClusterTest {
         assertThat(cluster.member(1).raft().status().role()).isEqualTo(Role.FOLLOWER);
         assertThat(cluster.leader()).isNotNull();
         assertThat(cluster.member(2).raft().confState()).isEqualTo(ConfState.of(List.of(2L, 3L)));
-        assertThat(cluster.member(1).raft().propose(data("x"))).isNotInstanceOf(Proposal.Accepted.class);
+        assertThat(cluster.member(1).raft().propose(data("x"))).isNotInstanceOf(ProposalResult.Accepted.class);
     }
 
     @Test

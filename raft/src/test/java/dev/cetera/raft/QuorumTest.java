@@ -52,31 +52,31 @@ final class QuorumTest {
         for (long seed = 0; seed < SEEDS; seed++) {
             var random = new Random(seed);
             var members = randomMembers(random);
-            Map<Long, Quorum.Answer> answers = new HashMap<>();
+            Map<Long, Quorum.Vote> answers = new HashMap<>();
             for (long id : members.all()) {
-                var possible = Quorum.Answer.values();
+                var possible = Quorum.Vote.values();
                 answers.put(id, possible[random.nextInt(possible.length)]);
             }
-            assertThat(members.verdict(id -> answers.getOrDefault(id, Quorum.Answer.NONE)))
+            assertThat(members.verdict(id -> answers.getOrDefault(id, Quorum.Vote.NONE)))
                     .as("seed %d: %s %s", seed, members.conf(), answers)
                     .isEqualTo(obviousVerdict(members.conf(), answers));
         }
     }
 
     /// Won when it is won even if all who are silent say no; lost when it is lost even if they all say yes.
-    private static Quorum.Verdict obviousVerdict(ConfState conf, Map<Long, Quorum.Answer> answers) {
-        if (winsWith(conf, answers, List.of(Quorum.Answer.YES))) {
-            return Quorum.Verdict.WON;
+    private static Quorum.VoteResult obviousVerdict(ConfState conf, Map<Long, Quorum.Vote> answers) {
+        if (winsWith(conf, answers, List.of(Quorum.Vote.YES))) {
+            return Quorum.VoteResult.WON;
         }
-        return winsWith(conf, answers, List.of(Quorum.Answer.YES, Quorum.Answer.NONE))
-                ? Quorum.Verdict.OPEN
-                : Quorum.Verdict.LOST;
+        return winsWith(conf, answers, List.of(Quorum.Vote.YES, Quorum.Vote.NONE))
+                ? Quorum.VoteResult.OPEN
+                : Quorum.VoteResult.LOST;
     }
 
-    private static boolean winsWith(ConfState conf, Map<Long, Quorum.Answer> answers, List<Quorum.Answer> counted) {
+    private static boolean winsWith(ConfState conf, Map<Long, Quorum.Vote> answers, List<Quorum.Vote> counted) {
         var having = new ArrayList<Long>();
-        answers.forEach((id, answer) -> {
-            if (counted.contains(answer)) {
+        answers.forEach((id, vote) -> {
+            if (counted.contains(vote)) {
                 having.add(id);
             }
         });

@@ -34,7 +34,7 @@ public class RaftBench {
 
     public RaftBench() {
         alone = Machine.leading(ConfState.of(List.of(1L)));
-        leader = Machine.leading(LoneMember.THREE);
+        leader = Machine.leading(IsolatedMember.THREE);
         follower = Machine.following();
     }
 
@@ -89,7 +89,7 @@ public class RaftBench {
         }
 
         static Machine leading(ConfState conf) {
-            var raft = LoneMember.in(conf).leads().raft;
+            var raft = IsolatedMember.in(conf).leads().raft;
             var machine = new Machine(
                     raft,
                     conf.voters().stream()
@@ -101,14 +101,14 @@ public class RaftBench {
         }
 
         static Machine following() {
-            var member = LoneMember.withLog();
-            member.hears(LoneMember.heartbeat(2, 1, 0));
+            var member = IsolatedMember.withLog();
+            member.hears(IsolatedMember.heartbeat(2, 1, 0));
             return new Machine(member.raft, 2);
         }
 
         void propose(int entries, Blackhole out) {
             for (int i = 0; i < entries; i++) {
-                if (!(raft.propose(DATA) instanceof Proposal.Accepted)) {
+                if (!(raft.propose(DATA) instanceof ProposalResult.Accepted)) {
                     throw new IllegalStateException("a proposal was refused");
                 }
             }
@@ -120,7 +120,7 @@ public class RaftBench {
 
         private void acknowledge() {
             for (long peer : peers) {
-                accept(raft.step(LoneMember.accepted(peer, term, raft.lastIndex())));
+                accept(raft.step(IsolatedMember.accepted(peer, term, raft.lastIndex())));
             }
         }
 
@@ -130,13 +130,13 @@ public class RaftBench {
             for (int i = 0; i < entries; i++) {
                 received[i] = new Entry(1, last + 1 + i, EntryType.NORMAL, DATA);
             }
-            accept(raft.step(LoneMember.append(2, 1, 1, last, last, received)));
+            accept(raft.step(IsolatedMember.append(2, 1, 1, last, last, received)));
             settle(out);
             forget();
         }
 
         void hear(Blackhole out) {
-            accept(raft.step(LoneMember.heartbeat(2, 1, 0)));
+            accept(raft.step(IsolatedMember.heartbeat(2, 1, 0)));
             raft.tick();
             settle(out);
         }
@@ -158,9 +158,9 @@ public class RaftBench {
             }
         }
 
-        private static void accept(@Nullable Objection objection) {
-            if (objection != null) {
-                throw new IllegalStateException(objection.text());
+        private static void accept(@Nullable StepError stepError) {
+            if (stepError != null) {
+                throw new IllegalStateException(stepError.text());
             }
         }
     }

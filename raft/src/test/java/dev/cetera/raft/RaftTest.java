@@ -22,7 +22,7 @@ final class RaftTest {
         return new Entry(1, index, EntryType.CONF_CHANGE, FakeMember.encode(ConfChange.Type.ADD_NODE, id));
     }
 
-    private static Raft raft(Recovered recovered) {
+    private static Raft raft(RecoveredState recovered) {
         return new Raft(RaftConfig.defaults(1, 1), recovered);
     }
 
@@ -47,7 +47,7 @@ final class RaftTest {
     }
 
     private static Raft leader() {
-        var raft = raft(new Recovered(new HardState(2, 1, 10), ALONE, List.of(), 10));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), ALONE, List.of(), 10));
         raft.campaign();
         settle(raft);
         assertThat(raft.status().role()).isEqualTo(Role.LEADER);
@@ -56,19 +56,19 @@ final class RaftTest {
 
     @Test
     void aMemberThatKnowsNothingWaits() {
-        var raft = raft(Recovered.NOTHING);
+        var raft = raft(RecoveredState.NOTHING);
         for (int tick = 0; tick < 100; tick++) {
             raft.tick();
         }
         raft.campaign();
         assertThat(raft.hasReady()).isFalse();
         assertThat(raft.status()).isEqualTo(new Status(1, 0, 0, Role.FOLLOWER, 0, 0, 0));
-        assertThat(raft.propose(new byte[1])).isEqualTo(new Proposal.Refused(Proposal.Reason.NO_LEADER));
+        assertThat(raft.propose(new byte[1])).isEqualTo(new ProposalResult.Refused(ProposalResult.Reason.NO_LEADER));
     }
 
     @Test
     void aFoundingMemberCampaignsOnlyAfterItsConfigurationIsApplied() {
-        var raft = raft(new Recovered(new HardState(1, 0, 1), SnapshotMeta.NONE, List.of(addition(1, 1)), 0));
+        var raft = raft(new RecoveredState(new HardState(1, 0, 1), SnapshotMeta.NONE, List.of(addition(1, 1)), 0));
         var apply = raft.ready().apply();
         assertThat(apply).containsExactly(addition(1, 1));
         raft.campaign();
@@ -82,29 +82,29 @@ final class RaftTest {
     @Test
     void whatWasAppliedIsNotHandedOutAgain() {
         var log = List.of(entry(2, 11), entry(2, 12), entry(2, 13));
-        var raft = raft(new Recovered(new HardState(2, 1, 13), ALONE, log, 12));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 13), ALONE, log, 12));
         assertThat(raft.ready().apply()).containsExactly(entry(2, 13));
         assertThat(raft.hasReady()).isFalse();
     }
 
     @Test
     void whatWasAppliedIsCommittedEvenIfTheHardStateDoesNotKnowIt() {
-        var raft = raft(new Recovered(new HardState(2, 1, 10), ALONE, List.of(entry(2, 11), entry(2, 12)), 11));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), ALONE, List.of(entry(2, 11), entry(2, 12)), 11));
         assertThat(raft.status().commit()).isEqualTo(11);
     }
 
     @Test
     void entriesOfANewerTermThanTheHardStateRaiseItWithoutAVote() {
-        var raft = raft(new Recovered(new HardState(2, 1, 10), ALONE, List.of(entry(3, 11)), 10));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), ALONE, List.of(entry(3, 11)), 10));
         assertThat(raft.status().term()).isEqualTo(3);
         assertThat(write(raft.ready()).hardState()).isEqualTo(new HardState(3, 0, 10));
     }
 
     @Test
     void aLogThatEndsBeforeItsCommitIndexIsRefused() {
-        assertThatThrownBy(() -> raft(new Recovered(new HardState(2, 1, 12), ALONE, List.of(entry(2, 11)), 10)))
+        assertThatThrownBy(() -> raft(new RecoveredState(new HardState(2, 1, 12), ALONE, List.of(entry(2, 11)), 10)))
                 .isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> raft(new Recovered(new HardState(2, 1, 10), ALONE, List.of(entry(2, 12)), 10)))
+        assertThatThrownBy(() -> raft(new RecoveredState(new HardState(2, 1, 10), ALONE, List.of(entry(2, 12)), 10)))
                 .isInstanceOf(IllegalStateException.class);
     }
 
@@ -113,7 +113,7 @@ final class RaftTest {
         var raft = leader();
         long before = raft.lastIndex();
         for (int n = 0; n < 1000; n++) {
-            assertThat(raft.propose(new byte[100])).isInstanceOf(Proposal.Accepted.class);
+            assertThat(raft.propose(new byte[100])).isInstanceOf(ProposalResult.Accepted.class);
         }
         var write = write(raft.ready());
         assertThat(write.entries()).hasSize(1000);
@@ -145,15 +145,15 @@ final class RaftTest {
     void anInvalidConfigurationChangeChangesNothingAndMakesRoomForTheNext() {
         var raft = leader();
         var change = new ConfChange(1, ConfChange.Type.ADD_NODE, 2, new byte[0]);
-        assertThat(raft.proposeConfChange(change, new byte[] {'+', '2'})).isInstanceOf(Proposal.Accepted.class);
+        assertThat(raft.proposeConfChange(change, new byte[] {'+', '2'})).isInstanceOf(ProposalResult.Accepted.class);
         assertThat(raft.proposeConfChange(change, new byte[] {'+', '2'}))
-                .isEqualTo(new Proposal.Refused(Proposal.Reason.CONFIGURATION_PENDING));
+                .isEqualTo(new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING));
         raft.persisted(write(raft.ready()).done());
         raft.ready();
         raft.confChanged(new ConfChange(1, ConfChange.Type.ADD_NODE, 0, new byte[0]));
         raft.applied(raft.lastIndex());
         assertThat(raft.confState()).isEqualTo(ALONE.conf());
-        assertThat(raft.proposeConfChange(change, new byte[] {'+', '2'})).isInstanceOf(Proposal.Accepted.class);
+        assertThat(raft.proposeConfChange(change, new byte[] {'+', '2'})).isInstanceOf(ProposalResult.Accepted.class);
     }
 
     @Test
@@ -175,7 +175,7 @@ final class RaftTest {
     @Test
     void aLeaderForgetsWhatEveryMemberHasAndNothingThatOneLacks() {
         var conf = new ConfState(List.of(1L), List.of(2L), List.of(), List.of(), false);
-        var raft = raft(new Recovered(new HardState(2, 1, 10), new SnapshotMeta(10, 2, conf), List.of(), 10));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), new SnapshotMeta(10, 2, conf), List.of(), 10));
         raft.campaign();
         settle(raft);
         LongStream.range(0, 50).forEach(n -> raft.propose(new byte[10]));
@@ -226,15 +226,15 @@ final class RaftTest {
         var two = log.stream()
                 .map(e -> new Entry(2, e.index(), e.type(), e.data()))
                 .toList();
-        var raft = raft(new Recovered(new HardState(2, 1, 10), ALONE, two, 10));
+        var raft = raft(new RecoveredState(new HardState(2, 1, 10), ALONE, two, 10));
         assertThat(raft.status().commit()).isEqualTo(11);
         assertThat(raft.ready().apply()).extracting(Entry::index).containsExactly(11L);
     }
 
     @Test
     void whoShouldTakeOverIsToldAgainWithEverySignOfLife() {
-        var leader = LoneMember.withLog(2).leads();
-        leader.hears(LoneMember.accepted(2, 3, 3));
+        var leader = IsolatedMember.withLog(2).leads();
+        leader.hears(IsolatedMember.accepted(2, 3, 3));
         leader.raft.transferLeader(2);
         var now = new Message.TimeoutNow(2, 1, 3);
         assertThat(leader.settle()).containsExactly(now);
@@ -246,23 +246,23 @@ final class RaftTest {
 
     @Test
     void aLeaderStepsAsideOnceAQuorumOfOthersHasTakenAnotherEntry() {
-        var leader = LoneMember.withLog(2).leads();
-        leader.hears(LoneMember.accepted(2, 3, 3));
+        var leader = IsolatedMember.withLog(2).leads();
+        leader.hears(IsolatedMember.accepted(2, 3, 3));
         leader.raft.stepAside();
         assertThat(leader.settle()).isEmpty();
-        leader.hears(LoneMember.accepted(3, 3, 3));
+        leader.hears(IsolatedMember.accepted(3, 3, 3));
         leader.raft.stepAside();
         leader.settle();
         var now = new Message.TimeoutNow(2, 1, 3);
-        assertThat(leader.hears(LoneMember.accepted(2, 3, 4))).doesNotContain(now);
-        assertThat(leader.hears(LoneMember.accepted(3, 3, 4))).contains(now);
+        assertThat(leader.hears(IsolatedMember.accepted(2, 3, 4))).doesNotContain(now);
+        assertThat(leader.hears(IsolatedMember.accepted(3, 3, 4))).contains(now);
     }
 
     @Test
     void aLeaderThatOthersCouldNotFollowAtOnceGoesOnLeading() {
-        var leader = LoneMember.withLog(2).leads();
-        leader.hears(LoneMember.accepted(2, 3, 3));
-        leader.hears(LoneMember.accepted(3, 3, 3));
+        var leader = IsolatedMember.withLog(2).leads();
+        leader.hears(IsolatedMember.accepted(2, 3, 3));
+        leader.hears(IsolatedMember.accepted(3, 3, 3));
         leader.raft.stepAside();
         leader.settle();
         for (int tick = 0; tick < 10; tick++) {
@@ -270,32 +270,32 @@ final class RaftTest {
             leader.hears(new Message.HeartbeatReply(1, 2, 3, Message.NO_CONTEXT));
             leader.hears(new Message.HeartbeatReply(1, 3, 3, Message.NO_CONTEXT));
         }
-        leader.hears(LoneMember.accepted(2, 3, 4));
-        assertThat(leader.hears(LoneMember.accepted(3, 3, 4)))
+        leader.hears(IsolatedMember.accepted(2, 3, 4));
+        assertThat(leader.hears(IsolatedMember.accepted(3, 3, 4)))
                 .noneMatch(message -> message instanceof Message.TimeoutNow);
         assertThat(leader.role()).isEqualTo(Role.LEADER);
     }
 
     @Test
     void whoIsToTakeOverDoesSoAsSoonAsItsConfigurationIsApplied() {
-        var member = LoneMember.withLog(2);
+        var member = IsolatedMember.withLog(2);
         var removal = new Entry(2, 3, EntryType.CONF_CHANGE, FakeMember.encode(ConfChange.Type.REMOVE_NODE, 2));
-        member.raft.step(LoneMember.append(2, 2, 2, 2, 3, removal));
+        member.raft.step(IsolatedMember.append(2, 2, 2, 2, 3, removal));
         member.raft.step(new Message.TimeoutNow(1, 2, 2));
         assertThat(member.role()).isEqualTo(Role.FOLLOWER);
         var sent = member.settle();
         assertThat(member.role()).isEqualTo(Role.CANDIDATE);
-        assertThat(LoneMember.only(Message.VoteRequest.class, sent))
+        assertThat(IsolatedMember.only(Message.VoteRequest.class, sent))
                 .isEqualTo(new Message.VoteRequest(3, 1, 3, Message.Campaign.TRANSFER, 2, 3));
     }
 
     @Test
     void aLeaderThatSendsEntriesHasNotHandedOver() {
-        var member = LoneMember.withLog(2);
+        var member = IsolatedMember.withLog(2);
         var removal = new Entry(2, 3, EntryType.CONF_CHANGE, FakeMember.encode(ConfChange.Type.REMOVE_NODE, 3));
-        member.raft.step(LoneMember.append(2, 2, 2, 2, 3, removal));
+        member.raft.step(IsolatedMember.append(2, 2, 2, 2, 3, removal));
         member.raft.step(new Message.TimeoutNow(1, 2, 2));
-        member.raft.step(LoneMember.append(2, 2, 2, 3, 3, LoneMember.entry(2, 4)));
+        member.raft.step(IsolatedMember.append(2, 2, 2, 3, 3, IsolatedMember.entry(2, 4)));
         member.settle();
         assertThat(member.role()).isEqualTo(Role.FOLLOWER);
     }
@@ -303,57 +303,58 @@ final class RaftTest {
     /// Made after it, the change would count for newer than the snapshot.
     @Test
     void aSnapshotDoesNotOvertakeAChangeOfTheMembers() {
-        var raft = LoneMember.withLog().raft;
+        var raft = IsolatedMember.withLog().raft;
         var addition = new Entry(2, 2, EntryType.CONF_CHANGE, FakeMember.encode(ConfChange.Type.ADD_NODE, 4));
-        raft.step(LoneMember.append(2, 2, 1, 1, 2, addition));
+        raft.step(IsolatedMember.append(2, 2, 1, 1, 2, addition));
         raft.persisted(write(raft.ready()).done());
         assertThat(raft.ready().apply()).containsExactly(addition);
-        var removedAgain = new Snapshot(new SnapshotMeta(9, 2, LoneMember.THREE), Entry.NO_DATA);
+        var removedAgain = new Snapshot(new SnapshotMeta(9, 2, IsolatedMember.THREE), Entry.NO_DATA);
         var install = new Message.InstallSnapshot(1, 2, 2, removedAgain);
         raft.step(install);
         raft.confChanged(FakeMember.decode(addition.data()));
         raft.applied(2);
         raft.step(install);
-        assertThat(raft.confState()).isEqualTo(LoneMember.THREE);
+        assertThat(raft.confState()).isEqualTo(IsolatedMember.THREE);
     }
 
     @Test
     void aPromiseOfAVoteCountsUnderTheOldTermAsEtcdInItsEarlyReleasesGivesIt() {
-        var member = new LoneMember(
-                RaftConfig.defaults(1, 1).withPreVote(true), LoneMember.recovered(LoneMember.THREE, 0, 1, 2));
+        var member = new IsolatedMember(
+                RaftConfig.defaults(1, 1).withPreVote(true), IsolatedMember.recovered(IsolatedMember.THREE, 0, 1, 2));
         member.raft.campaign();
         member.settle();
         assertThat(member.role()).isEqualTo(Role.PRE_CANDIDATE);
-        member.hears(new Message.VoteReply(1, 2, 2, Message.Ballot.PRE_VOTE, true));
+        member.hears(new Message.VoteReply(1, 2, 2, Message.VoteKind.PRE_VOTE, true));
         assertThat(member.role()).isEqualTo(Role.CANDIDATE);
     }
 
     @Test
     void aReadBeforeTheFirstCommitOfTheTermWaitsForIt() {
-        var leader = LoneMember.withLog(2, 2).leads();
-        assertThat(leader.hears(new Message.ReadIndex(1, 2, Reads.encode(4)))).isEmpty();
-        var sent = leader.hears(LoneMember.accepted(2, 3, 4));
-        var round = LoneMember.only(
+        var leader = IsolatedMember.withLog(2, 2).leads();
+        assertThat(leader.hears(new Message.ReadIndex(1, 2, ReadOnlyQueue.encode(4))))
+                .isEmpty();
+        var sent = leader.hears(IsolatedMember.accepted(2, 3, 4));
+        var round = IsolatedMember.only(
                 Message.Heartbeat.class,
                 sent.stream()
                         .filter(m -> m.to() == 2 && m instanceof Message.Heartbeat)
                         .toList());
-        var answer = LoneMember.only(
+        var answer = IsolatedMember.only(
                 Message.ReadIndexReply.class,
                 leader.hears(new Message.HeartbeatReply(1, 3, 3, round.context())).stream()
                         .filter(Message.ReadIndexReply.class::isInstance)
                         .toList());
         assertThat(answer.to()).isEqualTo(2);
         assertThat(answer.index()).isEqualTo(4);
-        assertThat(answer.context()).isEqualTo(Reads.encode(4));
+        assertThat(answer.context()).isEqualTo(ReadOnlyQueue.encode(4));
     }
 
     @Test
     void appendsForSeveralPeersShareTheirEntries() {
-        var leader = LoneMember.withLog(2).leads();
-        leader.hears(LoneMember.accepted(2, 3, 3));
-        leader.hears(LoneMember.accepted(3, 3, 3));
-        leader.raft.propose(LoneMember.DATA);
+        var leader = IsolatedMember.withLog(2).leads();
+        leader.hears(IsolatedMember.accepted(2, 3, 3));
+        leader.hears(IsolatedMember.accepted(3, 3, 3));
+        leader.raft.propose(IsolatedMember.DATA);
         var ready = leader.raft.ready();
         var lists = ready.send().stream()
                 .filter(Message.Append.class::isInstance)
@@ -368,7 +369,7 @@ final class RaftTest {
         var seen = new int[30];
         for (long seed = 0; seed < 1000; seed++) {
             var raft = new Raft(
-                    RaftConfig.defaults(1, seed), new Recovered(new HardState(2, 1, 10), ALONE, List.of(), 10));
+                    RaftConfig.defaults(1, seed), new RecoveredState(new HardState(2, 1, 10), ALONE, List.of(), 10));
             int ticks = 0;
             while (raft.status().role() == Role.FOLLOWER) {
                 raft.tick();
@@ -388,7 +389,7 @@ final class RaftTest {
     /// Follows member 2 in term 3.
     private static Raft follower() {
         var pair = new SnapshotMeta(10, 2, ConfState.of(List.of(1L, 2L)));
-        var raft = raft(new Recovered(new HardState(2, 0, 10), pair, List.of(), 10));
+        var raft = raft(new RecoveredState(new HardState(2, 0, 10), pair, List.of(), 10));
         raft.step(new Message.Heartbeat(1, 2, 3, 10, Message.NO_CONTEXT));
         settle(raft);
         return raft;
@@ -405,7 +406,7 @@ final class RaftTest {
         raft.readIndex(7);
         assertThat(raft.ready().send())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new Message.ReadIndex(2, 1, Reads.encode(7)));
+                .containsExactly(new Message.ReadIndex(2, 1, ReadOnlyQueue.encode(7)));
     }
 
     /// What is on the way is bounded by the number of messages.
@@ -415,7 +416,7 @@ final class RaftTest {
         var proposed = IntStream.range(0, 5_000)
                 .mapToObj(n -> ByteBuffer.allocate(400).putInt(n).array())
                 .toList();
-        proposed.forEach(data -> assertThat(raft.propose(data)).isEqualTo(new Proposal.Forwarded(2)));
+        proposed.forEach(data -> assertThat(raft.propose(data)).isEqualTo(new ProposalResult.Forwarded(2)));
         assertThat(raft.hasReady()).isTrue();
         var sent = raft.ready().send();
         assertThat(sent).hasSize(3).allMatch(message -> message.to() == 2 && message.from() == 1);

@@ -126,12 +126,12 @@ record Scenario(String name, String text) {
             cluster.witness = out;
         }
 
-        private void say(Proposal proposal) {
+        private void say(ProposalResult proposal) {
             out.accept(
                     switch (proposal) {
-                        case Proposal.Accepted(long term, long index) -> "accepted as " + term + "/" + index;
-                        case Proposal.Forwarded(long leader) -> "forwarded to " + leader;
-                        case Proposal.Refused(var reason) -> "refused: " + reason;
+                        case ProposalResult.Accepted(long term, long index) -> "accepted as " + term + "/" + index;
+                        case ProposalResult.Forwarded(long leader) -> "forwarded to " + leader;
+                        case ProposalResult.Refused(var reason) -> "refused: " + reason;
                     });
         }
 

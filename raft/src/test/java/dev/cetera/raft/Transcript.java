@@ -80,6 +80,6 @@ final class Transcript {
     }
 
     private static String round(byte[] context) {
-        return context.length == 0 ? "" : " #" + Reads.decode(context);
+        return context.length == 0 ? "" : " #" + ReadOnlyQueue.decode(context);
     }
 }

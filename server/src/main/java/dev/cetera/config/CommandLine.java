@@ -101,26 +101,26 @@ public final class CommandLine {
         WARNING
     }
 
-    private static final class Contradicted extends Exception {
+    private static final class ConflictException extends Exception {
         private static final long serialVersionUID = 1;
         private final @Nullable String hint;
 
-        Contradicted(String message, @Nullable String hint) {
+        ConflictException(String message, @Nullable String hint) {
             super(message);
             this.hint = hint;
         }
     }
 
-    private static final class Hopeless extends Exception {
+    private static final class FatalConfigException extends Exception {
         private static final long serialVersionUID = 1;
         private final String source;
         private final int code;
 
-        Hopeless(String message) {
+        FatalConfigException(String message) {
             this("etcdmain", message, EXIT_FATAL);
         }
 
-        Hopeless(String source, String message, int code) {
+        FatalConfigException(String source, String message, int code) {
             super(message);
             this.source = source;
             this.code = code;
@@ -143,7 +143,8 @@ public final class CommandLine {
             if (!flags.rest().isEmpty()) {
                 var first = flags.rest().getFirst();
                 if (COMMANDS.contains(first)) {
-                    throw new Hopeless("the command " + GoSyntax.quote(first) + " is not served by this version");
+                    throw new FatalConfigException(
+                            "the command " + GoSyntax.quote(first) + " is not served by this version");
                 }
                 throw contradiction("'" + first + "' is not a valid flag");
             }
@@ -158,13 +159,13 @@ public final class CommandLine {
             checkEtcdRules();
             refuseWhatIsNotServed();
             return new Outcome.Run(config(), List.copyOf(notes));
-        } catch (Flags.HelpAsked _) {
+        } catch (Flags.HelpRequested _) {
             return new Outcome.Print(ServerFlags.help(), ServerFlags.USAGE);
         } catch (Flags.BadFlag bad) {
             return new Outcome.Unreadable(message(bad), ServerFlags.USAGE);
-        } catch (Contradicted bad) {
+        } catch (ConflictException bad) {
             return new Outcome.Contradiction(message(bad), bad.hint, List.copyOf(notes));
-        } catch (Hopeless bad) {
+        } catch (FatalConfigException bad) {
             return new Outcome.Fatal(bad.source, message(bad), bad.code, List.copyOf(notes));
         }
     }
@@ -190,7 +191,7 @@ public final class CommandLine {
     // ---- configuration file ----
 
     /// All else that was given is void.
-    private void readFile(String path) throws Contradicted, Hopeless {
+    private void readFile(String path) throws ConflictException, FatalConfigException {
         notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoSyntax.quote(path)));
         flags = new Flags(ServerFlags.all());
         // A file has to name the mode; only flags have one by default.
@@ -217,14 +218,14 @@ public final class CommandLine {
         } catch (ConfigFile.BadFile bad) {
             throw contradiction(message(bad));
         } catch (ConfigFile.BadValue bad) {
-            throw new Hopeless(bad.source, message(bad), bad.panics ? EXIT_PANIC : EXIT_FATAL);
+            throw new FatalConfigException(bad.source, message(bad), bad.panics ? EXIT_PANIC : EXIT_FATAL);
         }
         fromFile = true;
     }
 
     // ---- environment ----
 
-    private void readEnvironment(Map<String, String> environment) throws Hopeless {
+    private void readEnvironment(Map<String, String> environment) throws FatalConfigException {
         var used = new HashSet<String>();
         var shadowed = new HashSet<String>();
         for (var spec : flags.known()) {
@@ -241,7 +242,8 @@ public final class CommandLine {
             try {
                 flags.set(spec.name(), value);
             } catch (BadLiteral bad) {
-                throw new Hopeless("invalid value " + GoSyntax.quote(value) + " for " + variable + ": " + message(bad));
+                throw new FatalConfigException(
+                        "invalid value " + GoSyntax.quote(value) + " for " + variable + ": " + message(bad));
             }
             note(Weight.INFO, "recognized and used environment variable " + variable + "=" + value);
             if (spec.name().equals("config-file")) {
@@ -265,7 +267,7 @@ public final class CommandLine {
                     ? List.of()
                     : Url.list(flags.text("listen-metrics-urls"));
         } catch (BadLiteral bad) {
-            throw new Hopeless("unexpected error setting up listen-metrics-urls: " + message(bad));
+            throw new FatalConfigException("unexpected error setting up listen-metrics-urls: " + message(bad));
         }
         for (var spec : flags.known()) {
             if (spec.kind() == FlagSpec.Kind.RETIRED && flags.isSet(spec.name())) {
@@ -280,7 +282,7 @@ public final class CommandLine {
 
     // ---- checks, in etcd's order ----
 
-    private void checkEtcdRules() throws Contradicted, Hopeless {
+    private void checkEtcdRules() throws ConflictException, FatalConfigException {
         for (var name : List.of("listen-peer-urls", "listen-client-urls", "listen-metrics-urls")) {
             for (var url : flags.urls(name)) {
                 if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
@@ -312,7 +314,7 @@ public final class CommandLine {
         }
         checkTiming(flags.number("heartbeat-interval"), flags.number("election-timeout"));
         if (!fromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
-            throw new Contradicted(
+            throw new ConflictException(
                     "--advertise-client-urls is required when --listen-client-urls is set explicitly",
                     "When listening on specific address(es), this etcd process must advertise accessible url(s) "
                             + "to each connected client.");
@@ -320,7 +322,7 @@ public final class CommandLine {
         checkMode();
     }
 
-    private static void checkTiming(long heartbeat, long election) throws Contradicted {
+    private static void checkTiming(long heartbeat, long election) throws ConflictException {
         if (heartbeat == 0) {
             throw contradiction("--heartbeat-interval must be >0 (set to 0ms)");
         }
@@ -339,7 +341,7 @@ public final class CommandLine {
         }
     }
 
-    private void checkMode() throws Contradicted {
+    private void checkMode() throws ConflictException {
         var mode = flags.text("auto-compaction-mode");
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
             throw contradiction("unknown auto-compaction-mode " + GoSyntax.quote(mode));
@@ -348,7 +350,7 @@ public final class CommandLine {
 
     /// A plain number counts hours or revisions; all else is a span of time, whose nanoseconds count revisions
     /// in the other mode. Only a file leaves the mode open, and then a plain number means nothing.
-    private Retention retention() throws Hopeless {
+    private Retention retention() throws FatalConfigException {
         var mode = flags.text("auto-compaction-mode");
         var text = flags.text("auto-compaction-retention");
         var number = GoSyntax.decimal(text);
@@ -357,8 +359,8 @@ public final class CommandLine {
             value = text.isEmpty() || mode.isEmpty() ? 0 : number.orElse(0);
             if (mode.equals(PERIODIC)) {
                 if (value > MAX_HOURS) {
-                    throw new Hopeless("--auto-compaction-retention=" + text + " is too long, expected at most "
-                            + MAX_HOURS + " hours");
+                    throw new FatalConfigException("--auto-compaction-retention=" + text
+                            + " is too long, expected at most " + MAX_HOURS + " hours");
                 }
                 value = TimeUnit.HOURS.toNanos(value);
             }
@@ -366,11 +368,12 @@ public final class CommandLine {
             try {
                 value = GoSyntax.durationNanos(text);
             } catch (BadLiteral bad) {
-                throw new Hopeless("error parsing CompactionRetention: " + message(bad));
+                throw new FatalConfigException("error parsing CompactionRetention: " + message(bad));
             }
         }
         if (value < 0) {
-            throw new Hopeless("--auto-compaction-retention=" + text + " is negative, expected 0 (keep all) or more");
+            throw new FatalConfigException(
+                    "--auto-compaction-retention=" + text + " is negative, expected 0 (keep all) or more");
         }
         if (value == 0) {
             return Retention.ALL;
@@ -378,25 +381,25 @@ public final class CommandLine {
         return switch (mode) {
             case PERIODIC -> new Retention.Period(value);
             case REVISION -> new Retention.Revisions(value);
-            default -> throw new Hopeless("unsupported compaction mode " + mode);
+            default -> throw new FatalConfigException("unsupported compaction mode " + mode);
         };
     }
 
-    private void refuseWhatIsNotServed() throws Hopeless {
+    private void refuseWhatIsNotServed() throws FatalConfigException {
         for (var spec : flags.known()) {
             if (flags.isChanged(spec.name()) && isRefused(spec.serving())) {
-                throw new Hopeless("--" + spec.name() + "=" + flags.text(spec.name())
+                throw new FatalConfigException("--" + spec.name() + "=" + flags.text(spec.name())
                         + " is not served by this version, leave it at its default "
                         + GoSyntax.quote(spec.fallback()));
             }
         }
         if (flags.durationNanos("experimental-corrupt-check-time") < 0) {
-            throw new Hopeless("--experimental-corrupt-check-time=" + flags.text("experimental-corrupt-check-time")
-                    + " is negative, expected 0s (never) or more");
+            throw new FatalConfigException("--experimental-corrupt-check-time="
+                    + flags.text("experimental-corrupt-check-time") + " is negative, expected 0s (never) or more");
         }
         for (var gate : GoSyntax.set(flags.text("feature-gates"))) {
             if (!List.of(INITIAL_CHECK + "=true", INITIAL_CHECK + "=false").contains(gate)) {
-                throw new Hopeless("--feature-gates=" + gate + " is not served by this version, expected "
+                throw new FatalConfigException("--feature-gates=" + gate + " is not served by this version, expected "
                         + INITIAL_CHECK + "=true or false");
             }
         }
@@ -404,8 +407,8 @@ public final class CommandLine {
         limited("max-request-bytes", MAX_REQUEST_BYTES);
     }
 
-    private boolean isRefused(FlagSpec.Serving serving) {
-        return switch (serving) {
+    private boolean isRefused(FlagSpec.Support support) {
+        return switch (support) {
             case SERVED -> false;
             case REFUSED -> true;
             case REFUSED_AT_FIRST -> isNew();
@@ -424,14 +427,15 @@ public final class CommandLine {
         return given.isEmpty() ? flags.text("name") + ".etcd" : given;
     }
 
-    private void limited(String name, long most) throws Hopeless {
+    private void limited(String name, long most) throws FatalConfigException {
         if (Long.compareUnsigned(flags.number(name), most) > 0) {
-            throw new Hopeless("--" + name + "=" + flags.text(name) + " is too large, expected at most " + most);
+            throw new FatalConfigException(
+                    "--" + name + "=" + flags.text(name) + " is too large, expected at most " + most);
         }
     }
 
-    private static Contradicted contradiction(String message) {
-        return new Contradicted(message, null);
+    private static ConflictException contradiction(String message) {
+        return new ConflictException(message, null);
     }
 
     private static boolean isAddressLiteral(String host) {
@@ -444,7 +448,7 @@ public final class CommandLine {
 
     // ---- the result ----
 
-    private Config config() throws Hopeless {
+    private Config config() throws FatalConfigException {
         var name = flags.text("name");
         var advertisePeer = flags.urls("initial-advertise-peer-urls");
         var initialCluster = flags.text("initial-cluster");
@@ -496,7 +500,7 @@ public final class CommandLine {
                 flags.bool("online-defrag") ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
                 progressIntervalNanos(),
                 flags.bool("enable-pprof") || flags.bool("debug") ? Profiling.SERVED : Profiling.NONE);
-        return DetectedHost.fillIn(config, notes);
+        return DefaultHost.fillIn(config, notes);
     }
 
     /// By etcd's rules: 0 and less stand for the default.
@@ -541,13 +545,13 @@ public final class CommandLine {
                 flags.durationNanos("experimental-corrupt-check-time"));
     }
 
-    private static Output output(String text) throws Hopeless {
+    private static Output output(String text) throws FatalConfigException {
         return switch (text) {
             case "default" -> Output.DEFAULT;
             case "stdout" -> Output.STDOUT;
             case "stderr" -> Output.STDERR;
             default ->
-                throw new Hopeless(
+                throw new FatalConfigException(
                         "embed",
                         "unknown log-output " + GoSyntax.quote(text)
                                 + " (only supports \"default\", \"stdout\", \"stderr\")",

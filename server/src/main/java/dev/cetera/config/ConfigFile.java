@@ -2,7 +2,7 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagSpec.Kind;
 import dev.cetera.config.GoSyntax.BadLiteral;
-import dev.cetera.config.YamlText.Value;
+import dev.cetera.config.YamlDocument.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -83,7 +83,7 @@ final class ConfigFile {
     /// @return keys that mean nothing
     static List<String> read(String text, Flags flags) throws BadFile, BadValue {
         var file = new ConfigFile(flags);
-        file.read(YamlText.parse(text));
+        file.read(YamlDocument.parse(text));
         return List.copyOf(file.strange);
     }
 
@@ -174,14 +174,14 @@ final class ConfigFile {
         if (anyScalar && value instanceof Value.Bool(boolean on)) {
             return String.valueOf(on);
         }
-        if (anyScalar && value instanceof Value.Figure(var text)) {
+        if (anyScalar && value instanceof Value.Numeric(var text)) {
             return text;
         }
         throw unfit(value, where + "string");
     }
 
     private static String number(Value value, String where, String type) throws BadFile {
-        if (value instanceof Value.Figure(var text)) {
+        if (value instanceof Value.Numeric(var text)) {
             try {
                 if (type.startsWith("uint")) {
                     GoSyntax.unsigned(text);
@@ -200,7 +200,7 @@ final class ConfigFile {
         var kind = switch (value) {
             case Value.Null() -> "null";
             case Value.Bool _ -> "bool";
-            case Value.Figure _ -> "number";
+            case Value.Numeric _ -> "number";
             case Value.Text _ -> "string";
             case Value.Items _ -> "array";
             case Value.Fields _ -> "object";

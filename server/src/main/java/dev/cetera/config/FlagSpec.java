@@ -8,7 +8,7 @@ import java.util.List;
 /// @param fallback the text of the default, as `--help` shows it
 /// @param choices  for [Kind#CHOICE]
 /// @param serving  whether this version can do what a value other than the default asks for
-record FlagSpec(String name, Kind kind, String fallback, List<String> choices, Serving serving, String help) {
+record FlagSpec(String name, Kind kind, String fallback, List<String> choices, Support serving, String help) {
     enum Kind {
         STRING,
         BOOL,
@@ -21,7 +21,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         RETIRED
     }
 
-    enum Serving {
+    enum Support {
         SERVED,
         /// Accepted with its default alone.
         REFUSED,

@@ -29,7 +29,7 @@ final class Flags {
     }
 
     /// `-h` or `-help` was among the arguments.
-    static final class HelpAsked extends Exception {
+    static final class HelpRequested extends Exception {
         private static final long serialVersionUID = 1;
     }
 
@@ -40,7 +40,7 @@ final class Flags {
         }
     }
 
-    void parse(List<String> args) throws BadFlag, HelpAsked {
+    void parse(List<String> args) throws BadFlag, HelpRequested {
         int at = 0;
         while (at < args.size()) {
             var arg = args.get(at);
@@ -70,11 +70,11 @@ final class Flags {
         rest.addAll(args.subList(at, args.size()));
     }
 
-    private FlagSpec find(String name) throws BadFlag, HelpAsked {
+    private FlagSpec find(String name) throws BadFlag, HelpRequested {
         var spec = specs.get(name);
         if (spec == null) {
             if (name.equals("help") || name.equals("h")) {
-                throw new HelpAsked();
+                throw new HelpRequested();
             }
             throw new BadFlag("flag provided but not defined: -" + name);
         }

@@ -8,12 +8,12 @@ import static dev.cetera.config.FlagSpec.Kind.RETIRED;
 import static dev.cetera.config.FlagSpec.Kind.STRING;
 import static dev.cetera.config.FlagSpec.Kind.UINT;
 import static dev.cetera.config.FlagSpec.Kind.URLS;
-import static dev.cetera.config.FlagSpec.Serving.REFUSED;
-import static dev.cetera.config.FlagSpec.Serving.REFUSED_AT_FIRST;
-import static dev.cetera.config.FlagSpec.Serving.SERVED;
+import static dev.cetera.config.FlagSpec.Support.REFUSED;
+import static dev.cetera.config.FlagSpec.Support.REFUSED_AT_FIRST;
+import static dev.cetera.config.FlagSpec.Support.SERVED;
 
 import dev.cetera.config.FlagSpec.Kind;
-import dev.cetera.config.FlagSpec.Serving;
+import dev.cetera.config.FlagSpec.Support;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -274,11 +274,11 @@ final class ServerFlags {
                 flag("experimental-enable-v2v3", STRING, "", REFUSED, "Serve v2 on the v3 store."));
     }
 
-    private static FlagSpec flag(String name, Kind kind, String fallback, Serving serving, String help) {
-        return new FlagSpec(name, kind, fallback, List.of(), serving, help);
+    private static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {
+        return new FlagSpec(name, kind, fallback, List.of(), support, help);
     }
 
-    private static FlagSpec choice(String name, String fallback, Serving serving, String help, String... choices) {
-        return new FlagSpec(name, CHOICE, fallback, List.of(choices), serving, help);
+    private static FlagSpec choice(String name, String fallback, Support support, String help, String... choices) {
+        return new FlagSpec(name, CHOICE, fallback, List.of(choices), support, help);
     }
 }

@@ -5,23 +5,23 @@ import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.Url;
-import dev.cetera.http.Browsers;
+import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.http.ops.OpsRoutes;
-import dev.cetera.listener.DualPort;
-import dev.cetera.listener.HttpPort;
+import dev.cetera.listener.HttpListener;
+import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
-import dev.cetera.peer.api.PeerPages;
-import dev.cetera.peer.client.PeerCalls;
+import dev.cetera.peer.api.PeerEndpoints;
+import dev.cetera.peer.client.HttpPeerClient;
 import dev.cetera.peer.rafthttp.PeerOptions;
 import dev.cetera.peer.rafthttp.PeerTransport;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.concurrency.ConcurrencyServices;
 import dev.cetera.rpc.interceptor.CertificateAuth;
@@ -56,13 +56,13 @@ public final class Cetera implements AutoCloseable {
 
     private final Config config;
     private final Metrics metrics;
-    private final Transport transport;
-    private final List<HttpPort> otherPorts = new ArrayList<>();
+    private final EventLoops eventLoops;
+    private final List<HttpListener> otherPorts = new ArrayList<>();
     private final CompletableFuture<Void> serving = new CompletableFuture<>();
-    private @Nullable DualPort clientPort;
-    private @Nullable DualPort peerPort;
+    private @Nullable MuxListener clientPort;
+    private @Nullable MuxListener peerPort;
     private @Nullable PeerTransport link;
-    private @Nullable PeerCalls calls;
+    private @Nullable HttpPeerClient calls;
     private volatile NodeFactory.@Nullable Running member;
     private volatile @Nullable Services services;
     private boolean closed;
@@ -71,7 +71,7 @@ public final class Cetera implements AutoCloseable {
         this.config = config;
         this.metrics = new Metrics(
                 config.metrics() == MetricsDetail.EXTENSIVE ? Metrics.Detail.WITH_DURATIONS : Metrics.Detail.BASIC);
-        this.transport = Transport.best();
+        this.eventLoops = EventLoops.best();
     }
 
     /// Starts a member within an application and returns when it runs, which may be before it can serve: see
@@ -83,7 +83,7 @@ public final class Cetera implements AutoCloseable {
     ///     or ends
     /// @throws IOException when it cannot start; the message is for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
-        return start(config, RealMember::start, _ -> {}, end);
+        return start(config, DiskMember::start, _ -> {}, end);
     }
 
     /// As above, with any kind of member.
@@ -103,18 +103,18 @@ public final class Cetera implements AutoCloseable {
 
     private void open(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal) throws IOException {
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
-        var listeners = new Listeners(config, transport);
+        var listeners = new Listeners(config, eventLoops);
         var dialing = listeners.dialing();
-        var messages =
-                new PeerTransport(transport, dialing, peerOptions(), new PeerCounting(metrics.peers), Time.system());
+        var messages = new PeerTransport(
+                eventLoops, dialing, peerOptions(), new PrometheusTransportMetrics(metrics.peers), TimeSource.system());
         link = messages;
-        var questions = new PeerCalls(transport, dialing, config.raft().electionMillis(), this::clusterId);
+        var questions = new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
         calls = questions;
         var peer = bindPeers(listeners, limits.maxMessageBytes(), messages);
-        var local = new LocalCalls();
+        var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
         describe();
-        var running = factory.start(config, metrics, new NodeFactory.Ways(messages, questions), fatal);
+        var running = factory.start(config, metrics, new NodeFactory.PeerAccess(messages, questions), fatal);
         member = running;
         var node = running.node();
         follow(node);
@@ -124,7 +124,7 @@ public final class Cetera implements AutoCloseable {
         services = all;
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
-        peer.serve(all, PeerPages.router(node));
+        peer.serve(all, PeerEndpoints.router(node));
         messages.start(running.inbound());
         var _ = running.ready()
                 .thenRun(() -> serve(node, client, forClients, logLevel))
@@ -154,16 +154,16 @@ public final class Cetera implements AutoCloseable {
 
     /// What members don't ask each other.
     @SuppressWarnings("deprecation") // there are clients that know reflection by its first name alone
-    private static List<ServerServiceDefinition> servicesForClients(LocalCalls calls) {
+    private static List<ServerServiceDefinition> servicesForClients(InProcessChannel calls) {
         var services = new ArrayList<>(ConcurrencyServices.definitions(calls));
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.add(ProtoReflectionService.newInstance().bindService());
         return services;
     }
 
-    private void serve(Node node, DualPort client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
-        var pages = OpsRoutes.client(node, metrics, logLevel);
-        client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(pages) : pages);
+    private void serve(Node node, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
+        var router = OpsRoutes.client(node, metrics, logLevel);
+        client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
         if (!config.web().origins().isEmpty()) {
             LOG.info("cors = " + String.join(",", config.web().origins()));
         }
@@ -208,11 +208,16 @@ public final class Cetera implements AutoCloseable {
         return known == null ? 0 : known.node().clusterId();
     }
 
-    private DualPort bindPeers(Listeners listeners, int maxMessageBytes, PeerTransport messages) throws IOException {
+    private MuxListener bindPeers(Listeners listeners, int maxMessageBytes, PeerTransport messages) throws IOException {
         var addresses = listeners.peers();
-        var early = isNew() ? DualPort.Early.REFUSE : DualPort.Early.WAIT;
-        var port = DualPort.forMembers(
-                transport, addresses, maxMessageBytes, early, () -> List.of(messages.newHandler()), PortTimes.DEFAULT);
+        var startupPolicy = isNew() ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT;
+        var port = MuxListener.forMembers(
+                eventLoops,
+                addresses,
+                maxMessageBytes,
+                startupPolicy,
+                () -> List.of(messages.newHandler()),
+                ConnectionTimeouts.DEFAULT);
         peerPort = port;
         for (var url : config.addresses().listenPeer()) {
             LOG.info("listening for peers on " + url);
@@ -220,17 +225,18 @@ public final class Cetera implements AutoCloseable {
         return port;
     }
 
-    private DualPort bindClients(Listeners listeners, int maxMessageBytes, LocalCalls local) throws IOException {
+    private MuxListener bindClients(Listeners listeners, int maxMessageBytes, InProcessChannel local)
+            throws IOException {
         var addresses = listeners.clients();
-        var gateway = new Gateway(local, maxMessageBytes, PortTimes.DEFAULT.requestMillis());
-        var port = DualPort.forClients(
-                transport,
+        var gateway = new Gateway(local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis());
+        var port = MuxListener.forClients(
+                eventLoops,
                 addresses,
                 maxMessageBytes,
                 config.keepAlive(),
                 metrics,
                 () -> front(gateway),
-                PortTimes.DEFAULT);
+                ConnectionTimeouts.DEFAULT);
         clientPort = port;
         if (config.profiling() == Profiling.SERVED) {
             LOG.info("pprof is enabled under /debug/pprof");
@@ -243,7 +249,7 @@ public final class Cetera implements AutoCloseable {
 
     /// What stands before the pages of the client port.
     private List<ChannelHandler> front(Gateway gateway) {
-        var handlers = new ArrayList<>(Browsers.guards(config.web()));
+        var handlers = new ArrayList<>(CorsAndHostFilter.guards(config.web()));
         handlers.add(gateway.newHandler());
         return handlers;
     }
@@ -251,7 +257,7 @@ public final class Cetera implements AutoCloseable {
     /// At once, long before clients may be served: whoever measures is to see a member that finds no leader.
     private void serveMeasuring(Listeners listeners, Node node) throws IOException {
         for (var url : config.addresses().listenMetrics()) {
-            var port = HttpPort.bind(transport, listeners.measuring(url), PortTimes.DEFAULT);
+            var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
             otherPorts.add(port);
             port.serve(OpsRoutes.metrics(node, metrics));
             LOG.info("listening for metrics on " + url);
@@ -395,8 +401,8 @@ public final class Cetera implements AutoCloseable {
         if (peerPort != null) {
             peerPort.close();
         }
-        otherPorts.forEach(HttpPort::close);
-        transport.close();
+        otherPorts.forEach(HttpListener::close);
+        eventLoops.close();
     }
 
     /// Waits until clients are served.

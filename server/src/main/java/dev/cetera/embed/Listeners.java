@@ -3,11 +3,11 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.config.Url;
 import dev.cetera.disk.Disk;
-import dev.cetera.listener.DualPort;
+import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
-import dev.cetera.net.Guard;
-import dev.cetera.net.Transport;
-import dev.cetera.node.bootstrap.Strangers;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.node.bootstrap.DirPermissionCheck;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.SelfSigned;
 import dev.cetera.tls.ServerTls;
@@ -26,16 +26,16 @@ final class Listeners {
     private static final Log LOG = Log.of("embed");
 
     private final Config config;
-    private final Transport transport;
+    private final EventLoops eventLoops;
     private final Config.Tls peers;
     private final Config.Tls clients;
     /// Opened once somebody comes by TLS.
     private @Nullable ServerTls clientTls;
 
     /// @throws IOException when the certificates, or what else TLS needs, can't be used
-    Listeners(Config config, Transport transport) throws IOException {
+    Listeners(Config config, EventLoops eventLoops) throws IOException {
         this.config = config;
-        this.transport = transport;
+        this.eventLoops = eventLoops;
         var security = config.security();
         ServerTls.checkCiphers(security.cipherSuites());
         peers = side(security.peers(), "peer", config.addresses().listenPeer());
@@ -51,7 +51,7 @@ final class Listeners {
             return given.withoutAuto();
         }
         var directory = Path.of(config.dataDir(), "fixtures", name);
-        Strangers.lookFor(Disk.real(), directory);
+        DirPermissionCheck.lookFor(Disk.real(), directory);
         return SelfSigned.in(directory, urls.stream().map(Url::host).distinct().toList());
     }
 
@@ -63,12 +63,12 @@ final class Listeners {
 
     // ---- for the other members ----
 
-    List<DualPort.Address> peers() throws IOException {
+    List<MuxListener.Address> peers() throws IOException {
         if (!peers.isEmpty()) {
             LOG.info("peerTLS: " + shown(peers));
         }
         ServerTls tls = null;
-        var addresses = new ArrayList<DualPort.Address>();
+        var addresses = new ArrayList<MuxListener.Address>();
         for (var url : config.addresses().listenPeer()) {
             if (url.scheme().equals("http")) {
                 warnOfClear("peer", url, peers, "Ignored peer key/cert files.", "--peer-client-cert-auth");
@@ -77,7 +77,11 @@ final class Listeners {
                 var security = config.security();
                 tls = open(peers, url, new ServerTls.Rules(security.peerName(), security.peerAddress()));
             }
-            addresses.add(address(url, url.isSecure() ? new Guard(tls, Guard.Clear.REFUSED) : Guard.NONE));
+            addresses.add(address(
+                    url,
+                    url.isSecure()
+                            ? new ListenerSecurity(tls, ListenerSecurity.Clear.REFUSED)
+                            : ListenerSecurity.NONE));
         }
         return addresses;
     }
@@ -85,8 +89,8 @@ final class Listeners {
     // ---- for clients ----
 
     /// Each address once, though it may be listed with TLS and without.
-    List<DualPort.Address> clients() throws IOException {
-        var guards = new LinkedHashMap<String, DualPort.Address>();
+    List<MuxListener.Address> clients() throws IOException {
+        var guards = new LinkedHashMap<String, MuxListener.Address>();
         for (var url : config.addresses().listenClient()) {
             if (!url.isSecure()) {
                 warnOfClear("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
@@ -94,19 +98,25 @@ final class Listeners {
                 throw new IOException("TLS key/cert (--cert-file, --key-file) must be provided for client url " + url
                         + " with HTTPs scheme");
             }
-            var guard = url.isSecure() ? new Guard(clientTls(url), Guard.Clear.REFUSED) : Guard.NONE;
+            var listenerSecurity = url.isSecure()
+                    ? new ListenerSecurity(clientTls(url), ListenerSecurity.Clear.REFUSED)
+                    : ListenerSecurity.NONE;
             guards.merge(
                     url.address(),
-                    address(url, guard),
-                    (first, second) -> new DualPort.Address(
+                    address(url, listenerSecurity),
+                    (first, second) -> new MuxListener.Address(
                             first.socket(), first.shown(), first.guard().and(second.guard())));
         }
         return List.copyOf(guards.values());
     }
 
     /// Of an address for those who measure.
-    DualPort.Address measuring(Url url) throws IOException {
-        return address(url, url.isSecure() ? new Guard(clientTls(url), Guard.Clear.REFUSED) : Guard.NONE);
+    MuxListener.Address measuring(Url url) throws IOException {
+        return address(
+                url,
+                url.isSecure()
+                        ? new ListenerSecurity(clientTls(url), ListenerSecurity.Clear.REFUSED)
+                        : ListenerSecurity.NONE);
     }
 
     private ServerTls clientTls(Url url) throws IOException {
@@ -145,13 +155,13 @@ final class Listeners {
         }
     }
 
-    private DualPort.Address address(Url url, Guard guard) {
-        return new DualPort.Address(socket(url), url.address(), guard);
+    private MuxListener.Address address(Url url, ListenerSecurity listenerSecurity) {
+        return new MuxListener.Address(socket(url), url.address(), listenerSecurity);
     }
 
     private SocketAddress socket(Url url) {
         return url.isSocketFile()
-                ? transport.file(url.address())
+                ? eventLoops.file(url.address())
                 : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
     }
 

@@ -9,7 +9,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Release;
 import dev.cetera.disk.Disk;
-import dev.cetera.disk.Reason;
+import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
@@ -59,7 +59,7 @@ public final class Main {
     }
 
     static void main(String[] args) {
-        int code = new Main(RealMember::start).run(List.of(args), System.getenv());
+        int code = new Main(DiskMember::start).run(List.of(args), System.getenv());
         if (code > EXIT_BY_SIGNAL) {
             Signals.die(code - EXIT_BY_SIGNAL);
         }
@@ -70,7 +70,7 @@ public final class Main {
     ///
     /// @return the exit code; 128 and a signal's number when one ended it
     int run(List<String> args, Map<String, String> environment) {
-        var manager = ServiceManager.of(environment);
+        var manager = SystemdNotifier.of(environment);
         return switch (CommandLine.read(args, environment)) {
             case Outcome.Print(var onOut, var onErr) -> {
                 err.print(onErr);
@@ -104,7 +104,7 @@ public final class Main {
         };
     }
 
-    private int serve(Config config, List<Note> notes, ServiceManager manager) {
+    private int serve(Config config, List<Note> notes, SystemdNotifier manager) {
         var logging = config.logging();
         var logs = switch (logging.output()) {
             case DEFAULT -> Logs.install(err, manager.errorsReader());
@@ -131,7 +131,7 @@ public final class Main {
         }
     }
 
-    private int serve(Config config, Logs logs, ServiceManager manager) throws InterruptedException {
+    private int serve(Config config, Logs logs, SystemdNotifier manager) throws InterruptedException {
         var end = new CompletableFuture<Integer>();
         Signals.handle(signal -> {
             if (!end.complete(EXIT_BY_SIGNAL + signal)) {
@@ -168,7 +168,7 @@ public final class Main {
     }
 
     private static String reason(Throwable failed) {
-        return failed instanceof IOException told && told.getMessage() != null ? Reason.of(told) : failed.toString();
+        return failed instanceof IOException told && told.getMessage() != null ? IoErrors.of(told) : failed.toString();
     }
 
     private static void greet() {

@@ -3,9 +3,9 @@ package dev.cetera.embed;
 import dev.cetera.config.Config;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.node.spi.Link;
-import dev.cetera.node.spi.Peers;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.node.spi.RaftTransport;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.util.List;
@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 @FunctionalInterface
 interface NodeFactory {
     /// How a member gets to the others.
-    record Ways(Link link, Peers peers) {}
+    record PeerAccess(RaftTransport link, PeerClient peers) {}
 
     /// A member that has been started.
     interface Running {
         Node node();
 
         /// Where other members' messages go.
-        Inbound inbound();
+        RaftReceiver inbound();
 
         /// gRPC services of this member beside those in front of [Node]: the watch service.
         List<ServerServiceDefinition> services();
@@ -44,5 +44,5 @@ interface NodeFactory {
     /// @param end told once, from any thread, when the member cannot go on (a failed sync, a broken
     ///     invariant), or by a [dev.cetera.node.RemovedException] when it has no more business
     /// @throws IOException when the data directory cannot be used; the message is for the operator
-    Running start(Config config, Metrics metrics, Ways ways, Consumer<Throwable> end) throws IOException;
+    Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> end) throws IOException;
 }

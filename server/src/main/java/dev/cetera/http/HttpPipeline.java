@@ -2,10 +2,10 @@ package dev.cetera.http;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.logs.Log;
+import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.Connections;
-import dev.cetera.net.Deadline;
-import dev.cetera.net.Encryption;
+import dev.cetera.net.TlsState;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
@@ -71,24 +71,24 @@ public final class HttpPipeline {
     /// @param deadlineMillis for the head of the first request, from the connection's start, and again for the body
     ///                       of one that is for the pages; behind an answer the next head has several times as long
     public static List<ChannelHandler> handlers(
-            Supplier<@Nullable Pages> pages, List<ChannelHandler> front, long deadlineMillis) {
+            Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
         handlers.add(new HttpServerCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK));
-        handlers.add(new LastAnswer());
+        handlers.add(new GracefulCloseHandler());
         handlers.addAll(behindTheCodec(pages, front, deadlineMillis));
         return handlers;
     }
 
     /// Those that have to do with HTTP's objects alone, for connections or streams that are decoded otherwise.
     public static List<ChannelHandler> behindTheCodec(
-            Supplier<@Nullable Pages> pages, List<ChannelHandler> front, long deadlineMillis) {
+            Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
-        handlers.add(new CleanPaths());
+        handlers.add(new PathNormalizer());
         handlers.add(new HeadDeadline(deadlineMillis));
         handlers.addAll(front);
         handlers.add(new BodyDeadline(deadlineMillis));
         handlers.add(new HttpObjectAggregator(MAX_BODY, true));
-        handlers.add(new Serving(pages, deadlineMillis));
+        handlers.add(new RoutingHandler(pages, deadlineMillis));
         return handlers;
     }
 
@@ -103,8 +103,8 @@ public final class HttpPipeline {
         /// connections for as long; few ask again when one ends just then.
         private static final int PAUSE = 6;
 
-        private final Deadline deadline;
-        private final Deadline pause;
+        private final ConnectionDeadline deadline;
+        private final ConnectionDeadline pause;
         private boolean asked;
         private long bodyBytes;
         /// Requests without the end of their answer.
@@ -113,8 +113,8 @@ public final class HttpPipeline {
         private boolean leaving;
 
         HeadDeadline(long millis) {
-            deadline = new Deadline(millis);
-            pause = new Deadline(PAUSE * millis);
+            deadline = new ConnectionDeadline(millis);
+            pause = new ConnectionDeadline(PAUSE * millis);
         }
 
         @Override
@@ -148,10 +148,10 @@ public final class HttpPipeline {
 
         @Override
         public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-            if (!asked && !AnswerParts.isInterim(message)) {
+            if (!asked && !ResponseParts.isInterim(message)) {
                 asked(ctx);
             }
-            boolean ends = AnswerParts.isEnd(message) && underWay > 0;
+            boolean ends = ResponseParts.isEnd(message) && underWay > 0;
             if (ends) {
                 underWay--;
                 leaving = true;
@@ -183,10 +183,10 @@ public final class HttpPipeline {
 
     /// Bounds the time between the head of a request and its end. Confined to the event loop.
     private static final class BodyDeadline extends ChannelInboundHandlerAdapter {
-        private final Deadline deadline;
+        private final ConnectionDeadline deadline;
 
         BodyDeadline(long millis) {
-            deadline = new Deadline(millis);
+            deadline = new ConnectionDeadline(millis);
         }
 
         @Override
@@ -213,25 +213,25 @@ public final class HttpPipeline {
     /// way on a connection ends with it at once.
     ///
     /// Confined to the event loop.
-    private static final class Serving extends SimpleChannelInboundHandler<FullHttpRequest> {
-        private final Supplier<@Nullable Pages> pages;
+    private static final class RoutingHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
+        private final Supplier<@Nullable HttpRouter> pages;
         private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
         /// From the end of the client's side on.
-        private final Deadline lastAnswers;
+        private final ConnectionDeadline lastAnswers;
 
         private boolean busy;
 
-        Serving(Supplier<@Nullable Pages> pages, long lastAnswersMillis) {
+        RoutingHandler(Supplier<@Nullable HttpRouter> pages, long lastAnswersMillis) {
             super(false);
             this.pages = pages;
-            this.lastAnswers = new Deadline(lastAnswersMillis);
+            this.lastAnswers = new ConnectionDeadline(lastAnswersMillis);
         }
 
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof ChannelInputShutdownEvent) {
                 lastAnswers.start(ctx);
-                LastAnswer.leave(ctx.channel());
+                GracefulCloseHandler.leave(ctx.channel());
             }
             ctx.fireUserEventTriggered(event);
         }
@@ -243,7 +243,7 @@ public final class HttpPipeline {
 
         /// While a page is under way, the connection outlasts the client's side of it. By TLS it never does.
         private void outlastClient(ChannelHandlerContext ctx) {
-            if (!Encryption.isOn(ctx.channel())) {
+            if (!TlsState.isOn(ctx.channel())) {
                 var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
             }
         }
@@ -293,15 +293,15 @@ public final class HttpPipeline {
             open.serve(asked, reply -> ctx.executor().execute(() -> write(ctx, reply, request.method(), keepAlive)));
         }
 
-        private static Reply refusal(Throwable malformed) {
+        private static Response refusal(Throwable malformed) {
             return switch (malformed) {
-                case TooLongHttpHeaderException _ -> Reply.error(431, "431 Request Header Fields Too Large");
-                case TooLongHttpLineException _ -> Reply.error(414, "414 Request URI Too Long");
-                default -> Reply.error(400, "400 Bad Request");
+                case TooLongHttpHeaderException _ -> Response.error(431, "431 Request Header Fields Too Large");
+                case TooLongHttpLineException _ -> Response.error(414, "414 Request URI Too Long");
+                default -> Response.error(400, "400 Bad Request");
             };
         }
 
-        private void write(ChannelHandlerContext ctx, Reply reply, HttpMethod method, boolean keepAlive) {
+        private void write(ChannelHandlerContext ctx, Response reply, HttpMethod method, boolean keepAlive) {
             FullHttpResponse response = new DefaultFullHttpResponse(
                     HttpVersion.HTTP_1_1,
                     HttpResponseStatus.valueOf(reply.status()),

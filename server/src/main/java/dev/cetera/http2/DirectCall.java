@@ -1,7 +1,7 @@
 package dev.cetera.http2;
 
-import dev.cetera.rpc.WholeMessage;
-import dev.cetera.rpc.Wire.Frames;
+import dev.cetera.rpc.ByteArrayMessage;
+import dev.cetera.rpc.DirectConnection.Frames;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Drainable;
@@ -41,7 +41,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     // ---- the event loop's ----
     /// Until the service has the call.
-    private @Nullable RequestHeaders headers;
+    private @Nullable GrpcRequestHeaders headers;
     /// Until the service has it.
     private byte @Nullable [] request;
 
@@ -57,12 +57,12 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     private @Nullable Status status;
 
-    DirectCall(DirectCalls calls, int stream, ServerMethodDefinition<Q, A> method, RequestHeaders headers) {
+    DirectCall(DirectCalls calls, int stream, ServerMethodDefinition<Q, A> method, GrpcRequestHeaders headers) {
         this.calls = calls;
         this.stream = stream;
         this.method = method;
         this.headers = headers;
-        this.isTimed = headers.timeoutNanos() != RequestHeaders.NO_TIMEOUT;
+        this.isTimed = headers.timeoutNanos() != GrpcRequestHeaders.NO_TIMEOUT;
         this.deadlineNanos = isTimed ? System.nanoTime() + headers.timeoutNanos() : 0;
     }
 
@@ -70,7 +70,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     /// Null from when the service has the call.
     @Nullable
-    RequestHeaders headers() {
+    GrpcRequestHeaders headers() {
         return headers;
     }
 
@@ -93,7 +93,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         if (wanted && whole != null && service != null) {
             request = null;
             try {
-                service.onMessage(method.getMethodDescriptor().parseRequest(new WholeMessage(whole)));
+                service.onMessage(method.getMethodDescriptor().parseRequest(new ByteArrayMessage(whole)));
                 service.onHalfClose();
             } catch (RuntimeException broken) {
                 calls.failed(stream, broken);
@@ -213,7 +213,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
             throw new IllegalStateException("call already closed");
         }
         status = end;
-        if (messageBytes > DirectAnswers.SHORT_BYTES) {
+        if (messageBytes > DirectResponseWriter.SHORT_BYTES) {
             written = takeData(); // by who has made it, which an event loop has no time for
         }
         calls.closed(this);

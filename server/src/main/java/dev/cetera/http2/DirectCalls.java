@@ -1,6 +1,6 @@
 package dev.cetera.http2;
 
-import dev.cetera.rpc.Wire.Frames;
+import dev.cetera.rpc.DirectConnection.Frames;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -28,8 +28,8 @@ final class DirectCalls {
     private final ChannelHandlerContext ctx;
     private final DirectServices served;
     private final Attributes attributes;
-    private final Outflow outflow;
-    private final DirectAnswers answers;
+    private final Http2StreamWriter http2StreamWriter;
+    private final DirectResponseWriter answers;
     private final IntObjectMap<DirectCall<?, ?>> calls = new IntObjectHashMap<>();
 
     /// One timer for all calls: it is due at the first deadline, mostly of a call that is long over by then.
@@ -44,19 +44,19 @@ final class DirectCalls {
             Http2ConnectionHandler connection,
             DirectServices served,
             Attributes attributes,
-            Outflow outflow) {
+            Http2StreamWriter http2StreamWriter) {
         this.ctx = ctx;
         this.served = served;
         this.attributes = attributes;
-        this.outflow = outflow;
-        this.answers = new DirectAnswers(ctx, connection, served.answered());
+        this.http2StreamWriter = http2StreamWriter;
+        this.answers = new DirectResponseWriter(ctx, connection, served.answered());
         ctx.pipeline().addBefore(ctx.name(), null, answers);
         ctx.channel().closeFuture().addListener(_ -> stopLooking());
     }
 
     /// Takes a new stream if it may be such a call.
     boolean take(int stream, Http2Headers request) {
-        var headers = RequestHeaders.of(request);
+        var headers = GrpcRequestHeaders.of(request);
         var method = headers == null ? null : served.services().lookupMethod(headers.method());
         if (headers == null || method == null) {
             return false;
@@ -80,9 +80,9 @@ final class DirectCalls {
         var request = new byte[length];
         last.getBytes(at + Frames.PREFIX_BYTES, request);
         served.received().accept(length);
-        outflow.begin(ctx, stream);
+        http2StreamWriter.begin(ctx, stream);
         call.start(request);
-        outflow.begun();
+        http2StreamWriter.begun();
         return true;
     }
 
@@ -168,7 +168,7 @@ final class DirectCalls {
     }
 
     void onLoop(Runnable what) {
-        outflow.together(what);
+        http2StreamWriter.together(what);
     }
 
     /// Has its answer sent.

@@ -1,9 +1,9 @@
 package dev.cetera.http2;
 
-import dev.cetera.http.Pages;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
-import dev.cetera.net.Gate;
-import dev.cetera.net.PortTimes;
+import dev.cetera.net.ConnectionTimeouts;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.group.ChannelGroup;
 import java.util.List;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 /// @param served     the services for calls that bypass grpc-java
 /// @param unsent     response bytes that grpc-java buffers for its clients
 public record ListenerContext(
-        Gate heard,
-        Supplier<@Nullable Pages> pages,
-        Gate calls,
+        ConnectionGate heard,
+        Supplier<@Nullable HttpRouter> pages,
+        ConnectionGate calls,
         Supplier<List<ChannelHandler>> front,
-        PortTimes times,
+        ConnectionTimeouts times,
         ChannelGroup plain,
         ChannelGroup grpc,
         ConnectionLimit limit,

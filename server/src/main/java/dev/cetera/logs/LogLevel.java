@@ -15,10 +15,10 @@ public enum LogLevel {
     DEBUG(Level.FINE.intValue(), 'D', 7),
     TRACE(Level.FINER.intValue(), 'T', 7);
 
-    private static final class Own extends Level {
+    private static final class EtcdLevel extends Level {
         private static final long serialVersionUID = 1;
 
-        Own(String name, int value) {
+        EtcdLevel(String name, int value) {
             super(name, value);
         }
     }
@@ -30,7 +30,7 @@ public enum LogLevel {
     private final int priority;
 
     LogLevel(int value, char letter, int priority) {
-        this.level = new Own(name(), value);
+        this.level = new EtcdLevel(name(), value);
         this.letter = letter;
         this.priority = priority;
     }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// An inbox and the one thread that works it off. Whatever has gathered while a batch was worked on is the
 /// next batch, which is all that group commit needs.
 ///
-/// The inbox itself has no bound: what clients can put into it is bounded by [dev.cetera.node.raft.Proposals] and
-/// [dev.cetera.node.raft.Reads], and all else answers work that was handed out before.
+/// The inbox itself has no bound: what clients can put into it is bounded by [dev.cetera.node.raft.PendingProposals]
+/// and [dev.cetera.node.raft.LinearizableReads], and all else answers work that was handed out before.
 ///
 /// Shared: any thread may [#offer]. The work runs on one thread only: the loop's own after [#start], or the
 /// caller's of [#turn] in a simulation, never both.
@@ -32,9 +32,9 @@ public final class Loop<T> {
     private Work<T> work;
 
     private final Queue<T> inbox = new ConcurrentLinkedQueue<>();
-    private final Rest rest = new Rest();
+    private final Parker parker = new Parker();
     private volatile boolean stopped;
-    private @Nullable RoundThread thread;
+    private @Nullable BatchingThread thread;
 
     public Loop(String name, Consumer<Throwable> fatal) {
         this.name = name;
@@ -53,7 +53,7 @@ public final class Loop<T> {
     public void offer(T item) {
         if (!stopped) {
             inbox.add(item);
-            rest.endSoon();
+            parker.endSoon();
         }
     }
 
@@ -81,12 +81,12 @@ public final class Loop<T> {
     }
 
     public void start() {
-        var started = new RoundThread(name, this::run);
+        var started = new BatchingThread(name, this::run);
         thread = started;
         started.start();
     }
 
-    /// For the clock: see [RoundThread#endLateRound].
+    /// For the clock: see [BatchingThread#endLateRound].
     public void endLateRound() {
         var running = thread;
         if (running != null) {
@@ -107,7 +107,7 @@ public final class Loop<T> {
     /// Works off no further batch, and returns at once; the thread ends with the batch at hand.
     public void abandon() {
         stopped = true;
-        rest.end();
+        parker.end();
     }
 
     private boolean isIdle() {
@@ -115,13 +115,13 @@ public final class Loop<T> {
     }
 
     /// A batch is a round.
-    private void run(RoundThread worker) {
+    private void run(BatchingThread worker) {
         try {
             while (!stopped) {
                 boolean worked = turn();
                 worker.endRound();
                 if (!worked) {
-                    rest.take(this::isIdle, Long.MAX_VALUE);
+                    parker.take(this::isIdle, Long.MAX_VALUE);
                 }
             }
         } catch (Throwable broken) {

@@ -22,7 +22,7 @@ public final class Metrics {
 
     public Metrics(Detail detail) {
         grpc = new GrpcMetrics(registry, detail);
-        Legacy.register(registry);
+        PlaceholderMetrics.register(registry);
         ProcessMetrics.register(registry);
     }
 

@@ -39,7 +39,7 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.Room;
+import dev.cetera.apply.ResponseMemoryBudget;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 /// refuses with `TIMED_OUT`. It refuses with `STOPPED` what is outstanding when it closes.
 ///
 /// Shared: any thread may call any method.
-public interface Node extends Inquiries {
+public interface Node extends PeerRequestHandler {
     // ---- who asks ----
 
     /// The same member, as one caller may use it. While access control is off, everybody may use all of it.
@@ -74,16 +74,16 @@ public interface Node extends Inquiries {
 
     /// Finds out whom a token was given to.
     ///
-    /// @param answer refused with `INVALID_TOKEN`
-    void identify(String token, Answer<Caller> answer);
+    /// @param callback refused with `INVALID_TOKEN`
+    void identify(String token, Callback<Caller> callback);
 
     /// Gives a token for a password.
-    void authenticate(AuthenticateRequest request, Answer<AuthenticateResponse> answer);
+    void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback);
 
     /// Asks for something about users and roles: one of the fields `auth_...`.
     ///
     /// @param type of the response to it
-    <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Answer<T> answer);
+    <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback);
 
     /// Why this caller may not watch a range, written as in a request; null when it may.
     @Nullable
@@ -120,71 +120,71 @@ public interface Node extends Inquiries {
     List<AlarmMember> alarms();
 
     /// Of the heap, for answers that have to be held as a whole.
-    Room room();
+    ResponseMemoryBudget room();
 
     // ---- key-value ----
 
     /// Linearizable unless the request says serializable.
-    void range(RangeRequest request, Answer<RangeAnswer> answer);
+    void range(RangeRequest request, Callback<RawRangeResponse> callback);
 
-    void put(PutRequest request, Answer<PutResponse> answer);
+    void put(PutRequest request, Callback<PutResponse> callback);
 
-    void deleteRange(DeleteRangeRequest request, Answer<DeleteRangeResponse> answer);
+    void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback);
 
     /// A transaction of ranges alone is a read: linearizable unless every range in it is serializable.
-    void txn(TxnRequest request, Answer<TxnResponse> answer);
+    void txn(TxnRequest request, Callback<TxnResponse> callback);
 
     /// `physical` answers when the old data has left the backend file.
-    void compact(CompactionRequest request, Answer<CompactionResponse> answer);
+    void compact(CompactionRequest request, Callback<CompactionResponse> callback);
 
     /// Answers the store's revision once this member has applied everything that was committed when it was
     /// asked: what a linearizable read waits for, with nothing read.
-    void linearize(Answer<Long> answer);
+    void linearize(Callback<Long> callback);
 
     // ---- leases ----
 
-    void leaseGrant(LeaseGrantRequest request, Answer<LeaseGrantResponse> answer);
+    void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback);
 
-    void leaseRevoke(LeaseRevokeRequest request, Answer<LeaseRevokeResponse> answer);
+    void leaseRevoke(LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback);
 
     /// Renews one lease. An unknown or expired lease is no refusal: the answer has TTL 0. The header is taken
     /// before the renewal. Calls may overlap; each is answered in its own time.
-    void leaseRenew(long leaseId, Answer<LeaseKeepAliveResponse> answer);
+    void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback);
 
     /// An unknown lease is no refusal: the answer has TTL -1.
-    void leaseTimeToLive(LeaseTimeToLiveRequest request, Answer<LeaseTimeToLiveResponse> answer);
+    void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
 
-    void leaseLeases(Answer<LeaseLeasesResponse> answer);
+    void leaseLeases(Callback<LeaseLeasesResponse> callback);
 
     // ---- cluster and maintenance ----
 
-    void alarm(AlarmRequest request, Answer<AlarmResponse> answer);
+    void alarm(AlarmRequest request, Callback<AlarmResponse> callback);
 
-    void memberList(Answer<MemberListResponse> answer);
+    void memberList(Callback<MemberListResponse> callback);
 
     /// Adds a member with these peer URLs. Answers with the new member, whose process starts only now, and the
     /// list after it.
-    void memberAdd(MemberAddRequest request, Answer<MemberAddResponse> answer);
+    void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback);
 
     /// Removes a member for ever. Its process stops by itself.
-    void memberRemove(MemberRemoveRequest request, Answer<MemberRemoveResponse> answer);
+    void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback);
 
     /// Gives a member other peer URLs.
-    void memberUpdate(MemberUpdateRequest request, Answer<MemberUpdateResponse> answer);
+    void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback);
 
     /// Makes a voter of a learner.
-    void memberPromote(MemberPromoteRequest request, Answer<MemberPromoteResponse> answer);
+    void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback);
 
     /// Hands leadership to another member and answers once that leads. Refused where this member doesn't lead.
-    void moveLeader(MoveLeaderRequest request, Answer<MoveLeaderResponse> answer);
+    void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback);
 
     /// Everything of a status but the version, which the service knows.
-    void status(Answer<StatusResponse> answer);
+    void status(Callback<StatusResponse> callback);
 
-    void defragment(Answer<DefragmentResponse> answer);
+    void defragment(Callback<DefragmentResponse> callback);
 
-    void hash(Answer<HashResponse> answer);
+    void hash(Callback<HashResponse> callback);
 
     /// The receiver of the answer closes it.
-    void snapshot(Answer<SnapshotSource> answer);
+    void snapshot(Callback<SnapshotSource> callback);
 }

@@ -20,7 +20,7 @@ public final class ClientTls {
 
     /// Null while a side without files has not been used: looking for the system's authorities takes a while.
     @GuardedBy("this")
-    private @Nullable Watched<Material> material;
+    private @Nullable ReloadingFiles<Material> material;
 
     private record Material(SslContext http, SslContext grpc) {}
 
@@ -43,7 +43,7 @@ public final class ClientTls {
     public static ClientTls open(Config.Tls side, List<String> ciphers, String name, String serverName)
             throws TlsException {
         var tls = new ClientTls(side, ciphers, name, serverName);
-        if (!Contexts.files(side).isEmpty()) {
+        if (!SslContexts.files(side).isEmpty()) {
             var _ = tls.now();
         }
         return tls;
@@ -57,23 +57,27 @@ public final class ClientTls {
     private synchronized Material now() throws TlsException {
         var known = material;
         if (known == null) {
-            known = new Watched<>(Contexts.files(side), () -> read(side, ciphers, name), System::nanoTime);
+            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, ciphers, name), System::nanoTime);
             material = known;
         }
         return known.now();
     }
 
     private static Material read(Config.Tls side, List<String> ciphers, String name) throws TlsException {
-        var trust = side.auto() ? Trust.anybody() : Trust.of(Contexts.authorities(side), name);
+        var caTrustManager =
+                side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), name);
         return new Material(
-                Contexts.client(builder(side, trust), ciphers), Contexts.grpcClient(builder(side, trust), ciphers));
+                SslContexts.client(builder(side, caTrustManager), ciphers),
+                SslContexts.grpcClient(builder(side, caTrustManager), ciphers));
     }
 
-    private static SslContextBuilder builder(Config.Tls side, Trust trust) throws TlsException {
+    private static SslContextBuilder builder(Config.Tls side, CaTrustManager caTrustManager) throws TlsException {
         var builder = SslContextBuilder.forClient()
-                .trustManager(trust)
-                .endpointIdentificationAlgorithm(trust.takesAnybody() ? null : "HTTPS");
-        return side.isEmpty() ? builder : builder.keyManager(new OwnKey(Identity.read(side.certificate(), side.key())));
+                .trustManager(caTrustManager)
+                .endpointIdentificationAlgorithm(caTrustManager.takesAnybody() ? null : "HTTPS");
+        return side.isEmpty()
+                ? builder
+                : builder.keyManager(new SingleCertKeyManager(CertifiedKey.read(side.certificate(), side.key())));
     }
 
     /// For one new connection to a host: the other side must prove to be it.

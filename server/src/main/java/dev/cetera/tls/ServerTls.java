@@ -20,7 +20,7 @@ import javax.net.ssl.SSLSession;
 /// TLS for the connections that a port accepts. Every connection gets what the files hold when it comes.
 /// Shared.
 public final class ServerTls {
-    private final Watched<Material> material;
+    private final ReloadingFiles<Material> material;
     private final Rules rules;
 
     /// What is asked of a certificate beyond being from an authority. Immutable.
@@ -32,14 +32,14 @@ public final class ServerTls {
     }
 
     /// What the connections of a port can speak, and offer during the handshake.
-    public enum Speech {
+    public enum Protocols {
         HTTP_1,
         HTTP_1_AND_2
     }
 
-    private record Material(SslContext http1, SslContext both, Revocations revocations) {}
+    private record Material(SslContext http1, SslContext both, RevocationList revocations) {}
 
-    private ServerTls(Watched<Material> material, Rules rules) {
+    private ServerTls(ReloadingFiles<Material> material, Rules rules) {
         this.material = material;
         this.rules = rules;
     }
@@ -55,24 +55,25 @@ public final class ServerTls {
     ///
     /// @param ciphers by Go's names; empty for all good ones
     public static ServerTls open(Config.Tls side, List<String> ciphers, Rules rules) throws TlsException {
-        var files = Contexts.files(side);
-        return new ServerTls(new Watched<>(files, () -> read(side, ciphers, rules), System::nanoTime), rules);
+        var files = SslContexts.files(side);
+        return new ServerTls(new ReloadingFiles<>(files, () -> read(side, ciphers, rules), System::nanoTime), rules);
     }
 
     private static Material read(Config.Tls side, List<String> ciphers, Rules rules) throws TlsException {
-        var identity = Identity.read(side.certificate(), side.key());
-        var trust = Trust.of(Contexts.authorities(side), rules.name());
-        var auth = Contexts.demandsCertificates(side) ? ClientAuth.REQUIRE : ClientAuth.NONE;
+        var certifiedKey = CertifiedKey.read(side.certificate(), side.key());
+        var caTrustManager = CaTrustManager.of(SslContexts.authorities(side), rules.name());
+        var auth = SslContexts.demandsCertificates(side) ? ClientAuth.REQUIRE : ClientAuth.NONE;
         return new Material(
-                Contexts.http1Server(identity, trust, auth, ciphers),
-                Contexts.server(identity, trust, auth, ciphers),
-                Contexts.revocations(side));
+                SslContexts.http1Server(certifiedKey, caTrustManager, auth, ciphers),
+                SslContexts.server(certifiedKey, caTrustManager, auth, ciphers),
+                SslContexts.revocations(side));
     }
 
     /// For one new connection. Its handshake runs where nothing waits for it.
-    public SslHandler newHandler(ByteBufAllocator allocator, Speech speech, Executor handshakes, long timeoutMillis) {
+    public SslHandler newHandler(
+            ByteBufAllocator allocator, Protocols protocols, Executor handshakes, long timeoutMillis) {
         var now = material.now();
-        var context = speech == Speech.HTTP_1 ? now.http1() : now.both();
+        var context = protocols == Protocols.HTTP_1 ? now.http1() : now.both();
         var handler = context.newHandler(allocator, handshakes);
         handler.setHandshakeTimeoutMillis(timeoutMillis);
         return handler;
@@ -95,13 +96,13 @@ public final class ServerTls {
         try {
             own.checkValidity();
         } catch (CertificateException overdue) {
-            throw new TlsException(Reasons.EXPIRED, overdue);
+            throw new TlsException(HandshakeErrors.EXPIRED, overdue);
         }
         if (!rules.name().isEmpty() && !rules.name().equals(CommonName.of(own))) {
-            throw new TlsException(Trust.NAME_REFUSED);
+            throw new TlsException(CaTrustManager.NAME_REFUSED);
         }
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
-            PeerAddresses.check(own, address.getAddress());
+            PeerAddressVerifier.check(own, address.getAddress());
         }
         material.now().revocations().check(shown);
     }

@@ -36,18 +36,18 @@ public final class TokenOptions {
     /// @param ttlSeconds how long a simple token lives unused; 0 is the default
     /// @param nanos      the clock for it
     /// @throws IOException when the flag or a file is not as it should be; the message is for the operator
-    public static Tokens tokens(String flag, long ttlSeconds, LongSupplier nanos) throws IOException {
+    public static TokenProvider tokens(String flag, long ttlSeconds, LongSupplier nanos) throws IOException {
         int comma = flag.indexOf(',');
         var kind = comma < 0 ? flag : flag.substring(0, comma);
         var options = options(comma < 0 ? "" : flag.substring(comma + 1));
         return switch (kind) {
             case "simple" ->
-                new SimpleTokens(
+                new SimpleTokenProvider(
                         TimeUnit.SECONDS.toNanos(ttlSeconds > 0 ? ttlSeconds : DEFAULT_TTL_SECONDS),
                         nanos,
                         new SecureRandom());
             case "jwt" -> signed(options);
-            case "" -> Tokens.none();
+            case "" -> TokenProvider.none();
             default -> throw invalid("unknown token type " + kind);
         };
     }
@@ -73,7 +73,7 @@ public final class TokenOptions {
         return new IOException(INVALID + ": --auth-token: " + what);
     }
 
-    private static Tokens signed(Map<String, String> options) throws IOException {
+    private static TokenProvider signed(Map<String, String> options) throws IOException {
         for (var name : options.keySet()) {
             if (!KNOWN.contains(name)) {
                 throw invalid("unknown option " + name);
@@ -98,7 +98,7 @@ public final class TokenOptions {
         } catch (JOSEException | ClassCastException | IllegalArgumentException unfit) {
             throw new IOException(INVALID + ": --auth-token: the keys don't fit " + method, unfit);
         }
-        var tokens = new SignedTokens(method, signer, verifier, ttlSeconds(options), InstantSource.system());
+        var tokens = new JwtTokenProvider(method, signer, verifier, ttlSeconds(options), InstantSource.system());
         requireReadable(tokens);
         return tokens;
     }
@@ -112,8 +112,8 @@ public final class TokenOptions {
     }
 
     /// A key that does not sign, or not for the other one, shows here and not at the first client.
-    private static void requireReadable(SignedTokens tokens) throws IOException {
-        Tokens.Fresh issued;
+    private static void requireReadable(JwtTokenProvider tokens) throws IOException {
+        TokenProvider.NewToken issued;
         try {
             issued = tokens.issue("root", 1);
         } catch (IllegalStateException unfit) {

@@ -1,7 +1,7 @@
-/// What clients show instead of a password, once they have shown that. Begin at [Tokens].
+/// What clients show instead of a password, once they have shown that. Begin at [TokenProvider].
 ///
-/// [SimpleTokens] are drawn by one member, go through the log and are known to all; they live in memory and
-/// end when nobody uses them. [SignedTokens] are JSON Web Tokens, which need no memory: whoever has the public
+/// [SimpleTokenProvider] are drawn by one member, go through the log and are known to all; they live in memory and
+/// end when nobody uses them. [JwtTokenProvider] are JSON Web Tokens, which need no memory: whoever has the public
 /// key can read them. [TokenOptions] reads the flag that says which.
 @NullMarked
 package dev.cetera.token;

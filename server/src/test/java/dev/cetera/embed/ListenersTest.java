@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
 import dev.cetera.logs.LogLines;
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -20,15 +20,15 @@ final class ListenersTest {
     void aDirectoryOfOwnCertificatesThatOthersMayEnterIsNamed() throws Exception {
         var own = Files.createDirectories(dir.resolve("fixtures/client"));
         Files.setPosixFilePermissions(own, PosixFilePermissions.fromString("rwxr-xr-x"));
-        var transport = Transport.best();
+        var eventLoops = EventLoops.best();
         try (var log = new LogLines("pkg/fileutil")) {
-            var _ = new Listeners(Config.ofFlags("--data-dir=" + dir, "--auto-tls"), transport);
+            var _ = new Listeners(Config.ofFlags("--data-dir=" + dir, "--auto-tls"), eventLoops);
             assertThat(log.lines)
                     .containsExactly("check file permission: directory \"" + own + "\" exist, but the permission is"
                             + " \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible"
                             + " unprivileged access to the data.");
         } finally {
-            transport.close();
+            eventLoops.close();
         }
     }
 }

@@ -12,7 +12,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
 import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
-import dev.cetera.node.spi.Inbound;
+import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
 import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
@@ -71,7 +71,7 @@ final class MainTest {
         }
 
         @Override
-        public Running start(Config config, Metrics metrics, Ways ways, Consumer<Throwable> end) {
+        public Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> end) {
             return this;
         }
 
@@ -81,7 +81,7 @@ final class MainTest {
         }
 
         @Override
-        public Inbound inbound() {
+        public RaftReceiver inbound() {
             return new Deaf();
         }
 
@@ -112,7 +112,7 @@ final class MainTest {
     }
 
     /// A member that nobody speaks to.
-    private static final class Deaf implements Inbound {
+    private static final class Deaf implements RaftReceiver {
         @Override
         public long memberId() {
             return 1;
@@ -140,7 +140,7 @@ final class MainTest {
         public void snapshotDelivered(long member, boolean arrived) {}
 
         @Override
-        public SnapshotInlet receiveSnapshot(Message.InstallSnapshot message) throws IOException {
+        public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no");
         }
 

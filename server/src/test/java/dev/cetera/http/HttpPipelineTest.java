@@ -3,7 +3,7 @@ package dev.cetera.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.Web;
-import dev.cetera.listener.DualPort;
+import dev.cetera.listener.MuxListener;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 final class HttpPipelineTest {
     @Test
     void aRequestThatIsNeverAnsweredHoldsNoBuffer() {
-        var waiting = DualPort.Early.WAIT.router(new CompletableFuture<>());
+        var waiting = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(
                 HttpPipeline.behindTheCodec(() -> waiting, List.of(), 60_000).toArray(ChannelHandler[]::new));
         var body = Unpooled.copiedBuffer(new byte[10]);
@@ -72,14 +72,14 @@ final class HttpPipelineTest {
 
     /// In front of pages for clients.
     private static List<ChannelHandler> guards() {
-        return Browsers.guards(new Web(List.of(), List.of()));
+        return CorsAndHostFilter.guards(new Web(List.of(), List.of()));
     }
 
     /// A connection to pages of which all but the version never come.
     private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> front) {
-        var pages = DualPort.Early.WAIT.router(new CompletableFuture<>());
+        var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(socket);
-        HttpPipeline.behindTheCodec(() -> pages, front, 60_000).forEach(channel.pipeline()::addLast);
+        HttpPipeline.behindTheCodec(() -> router, front, 60_000).forEach(channel.pipeline()::addLast);
         channel.freezeTime();
         return channel;
     }
@@ -122,14 +122,15 @@ final class HttpPipelineTest {
                 var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
             }
         };
-        var pages = DualPort.Early.REFUSE.router(new CompletableFuture<>());
-        for (var front : List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new InTurn(), service))) {
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>());
+        for (var front :
+                List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new HttpPipeliningHandler(), service))) {
             served.set(0);
             var channel = new EmbeddedChannel(new FullSocket());
             HttpPipeline.behindTheCodec(
                             () -> {
                                 served.incrementAndGet();
-                                return pages;
+                                return router;
                             },
                             front,
                             60_000)
@@ -171,9 +172,9 @@ final class HttpPipelineTest {
     /// Many clients ask by the minute, and would find their connection closed again and again.
     @Test
     void aConnectionStaysForMoreThanAMinuteBetweenRequests() {
-        var pages = DualPort.Early.REFUSE.router(new CompletableFuture<>());
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>());
         var channel = new EmbeddedChannel(
-                HttpPipeline.behindTheCodec(() -> pages, List.of(), 60_000).toArray(ChannelHandler[]::new));
+                HttpPipeline.behindTheCodec(() -> router, List.of(), 60_000).toArray(ChannelHandler[]::new));
         channel.freezeTime();
         for (int answers = 1; answers <= 2; answers++) {
             channel.writeInbound(version());

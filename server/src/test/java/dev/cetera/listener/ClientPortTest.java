@@ -19,10 +19,10 @@ import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
+import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
 import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
 import io.grpc.Metadata;
@@ -113,16 +113,16 @@ final class ClientPortTest {
     @Test
     void anAddressInUseLeavesNoServerBehind() {
         var before = InternalChannelz.instance().getServers(0, 1000).servers;
-        var taken = List.of(new DualPort.Address(server.address(), "taken"));
-        try (var transport = Transport.best()) {
-            assertThatThrownBy(() -> DualPort.forClients(
-                            transport,
+        var taken = List.of(new MuxListener.Address(server.address(), "taken"));
+        try (var eventLoops = EventLoops.best()) {
+            assertThatThrownBy(() -> MuxListener.forClients(
+                            eventLoops,
                             taken,
                             1000,
                             new KeepAlive(0, 0, 0),
                             server.metrics,
                             List::of,
-                            PortTimes.DEFAULT))
+                            ConnectionTimeouts.DEFAULT))
                     .isInstanceOf(BindFailure.class);
         }
         assertThat(InternalChannelz.instance().getServers(0, 1000).servers).isSubsetOf(before);
@@ -406,13 +406,13 @@ final class ClientPortTest {
                 connected.complete(ctx.channel());
             }
         };
-        try (var probing = new TestServer(PortTimes.DEFAULT, Guard.NONE, () -> List.of(front));
+        try (var probing = new TestServer(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(front));
                 var socket = new Socket(
                         InetAddress.getLoopbackAddress(), probing.address().getPort())) {
             socket.getOutputStream().write(ascii("GET /version HTTP/1.1\r\nHost: x\r\n\r\n"));
             var config = connected.get(10, TimeUnit.SECONDS).config();
             assertThat(config.getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
-            for (var option : Transport.probing()) {
+            for (var option : EventLoops.probing()) {
                 assertThat(config.getOption(option)).as("%s", option).isEqualTo(30);
             }
         }
@@ -433,7 +433,7 @@ final class ClientPortTest {
     @Test
     void whoSaysNothingOrTooLittleIsCutOff() throws Exception {
         server.close();
-        server = new TestServer(new PortTimes(300, 300, 300));
+        server = new TestServer(new ConnectionTimeouts(300, 300, 300));
         assertThat(raw()).isEmpty();
         assertThat(raw(ascii("PRI * HT"))).isEmpty();
         assertThat(raw(ascii("GET / HTTP/1.1\r\nX-"))).isEmpty();
@@ -441,11 +441,12 @@ final class ClientPortTest {
 
     @Test
     void whoSaysNothingToAPortForMetricsIsCutOff() throws Exception {
-        try (var transport = Transport.best();
-                var port = HttpPort.bind(
-                        transport,
-                        new DualPort.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0"),
-                        new PortTimes(300, 60_000, 60_000))) {
+        try (var eventLoops = EventLoops.best();
+                var port = HttpListener.bind(
+                        eventLoops,
+                        new MuxListener.Address(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0"),
+                        new ConnectionTimeouts(300, 60_000, 60_000))) {
             port.serve(OpsRoutes.client(server.node, server.metrics, _ -> {}));
             try (var socket = new Socket()) {
                 socket.setSoTimeout(30_000);
@@ -556,23 +557,25 @@ final class ClientPortTest {
 
     @Test
     void anAddressInUseIsSaidAsGoSaysIt() {
-        var address = new DualPort.Address(server.address(), "127.0.0.1:2379");
-        try (var transport = Transport.best()) {
+        var address = new MuxListener.Address(server.address(), "127.0.0.1:2379");
+        try (var eventLoops = EventLoops.best()) {
             var failure = catchThrowableOfType(
                     BindFailure.class,
-                    () -> DualPort.forClients(
-                            transport,
+                    () -> MuxListener.forClients(
+                            eventLoops,
                             List.of(address),
                             1000,
                             new KeepAlive(0, 0, 0),
                             new Metrics(Metrics.Detail.BASIC),
                             List::of,
-                            PortTimes.DEFAULT));
+                            ConnectionTimeouts.DEFAULT));
             assertThat(failure).hasMessage("listen tcp 127.0.0.1:2379: bind: address already in use");
             var plain = catchThrowableOfType(
                     BindFailure.class,
-                    () -> HttpPort.bind(
-                            transport, new DualPort.Address(server.address(), "127.0.0.1:2380"), PortTimes.DEFAULT));
+                    () -> HttpListener.bind(
+                            eventLoops,
+                            new MuxListener.Address(server.address(), "127.0.0.1:2380"),
+                            ConnectionTimeouts.DEFAULT));
             assertThat(plain).hasMessage("listen tcp 127.0.0.1:2380: bind: address already in use");
         }
     }

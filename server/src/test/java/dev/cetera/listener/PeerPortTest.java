@@ -13,9 +13,9 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.leasepb.LeaseInternalRequest;
 import dev.cetera.api.leasepb.LeaseInternalResponse;
 import dev.cetera.cluster.Member;
-import dev.cetera.http.Busy;
-import dev.cetera.net.PortTimes;
-import dev.cetera.node.Answer;
+import dev.cetera.http.BusyThreads;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.node.Callback;
 import dev.cetera.testkit.Await;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.Unpooled;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class PeerPortTest {
-    private static final PortTimes SHORT = new PortTimes(300, 300, 300);
+    private static final ConnectionTimeouts SHORT = new ConnectionTimeouts(300, 300, 300);
 
     private PeerServer server;
     private HttpClient http;
@@ -118,7 +118,7 @@ final class PeerPortTest {
 
     @Test
     void membersAreAnsweredHoweverBusyTheEventLoopsOfClientsAre() throws Exception {
-        try (var _ = new Busy(server.transport.workers())) {
+        try (var _ = new BusyThreads(server.transport.workers())) {
             assertThat(send("GET", "/version").statusCode()).isEqualTo(200);
         }
     }
@@ -162,7 +162,7 @@ final class PeerPortTest {
     private void grant(long lease, long seconds) throws Exception {
         var granted = new CompletableFuture<Object>();
         server.node.leaseGrant(
-                LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build(), new Answer<>() {
+                LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build(), new Callback<>() {
                     @Override
                     public void done(dev.cetera.api.etcdserverpb.LeaseGrantResponse value) {
                         granted.complete(value);
@@ -293,7 +293,7 @@ final class PeerPortTest {
 
     @Test
     void aMemberThatIsNotThereYetTellsItsVersionAndNothingElse() throws Exception {
-        try (var early = new PeerServer(DualPort.Early.REFUSE, List::of, PortTimes.DEFAULT)) {
+        try (var early = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT)) {
             assertThat(early.raw(get("/version", "Connection: close")))
                     .startsWith("HTTP/1.1 200 OK")
                     .endsWith("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"not_decided\"}");
@@ -307,7 +307,7 @@ final class PeerPortTest {
 
     @Test
     void aMemberThatWillSoonBeBackLetsOthersWait() throws Exception {
-        try (var early = new PeerServer(DualPort.Early.WAIT, List::of, PortTimes.DEFAULT);
+        try (var early = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
                 var waiting = early.connect()) {
             var channel = NettyChannelBuilder.forAddress(early.address())
                     .usePlaintext()
@@ -331,7 +331,7 @@ final class PeerPortTest {
 
     @Test
     void whoEndsItsSideBehindARequestIsStillAnswered() throws Exception {
-        try (var early = new PeerServer(DualPort.Early.WAIT, List::of, PortTimes.DEFAULT);
+        try (var early = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
                 var waiting = early.connect()) {
             waiting.getOutputStream().write(bytes(get("/members")));
             waiting.shutdownOutput();
@@ -347,7 +347,7 @@ final class PeerPortTest {
     /// It may have gone.
     @Test
     void whoEndsItsSideIsNotKeptForEver() throws Exception {
-        try (var hurried = new PeerServer(DualPort.Early.WAIT, List::of, SHORT);
+        try (var hurried = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, SHORT);
                 var waiting = hurried.connect()) {
             waiting.getOutputStream().write(bytes(get("/members")));
             waiting.shutdownOutput();
@@ -392,7 +392,7 @@ final class PeerPortTest {
     void whatAHandlerInFrontTakesHasNoLimitAndNoDeadline() throws Exception {
         var received = new AtomicLong();
         try (var fronted = new PeerServer(
-                        DualPort.Early.REFUSE, () -> List.<ChannelHandler>of(new Endless(received)), SHORT);
+                        MuxListener.StartupPolicy.REFUSE, () -> List.<ChannelHandler>of(new Endless(received)), SHORT);
                 var socket = fronted.connect()) {
             fronted.serve();
             socket.getOutputStream()
@@ -461,7 +461,7 @@ final class PeerPortTest {
                 new Case(
                         "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nContent-Length: 6\r\n\r\nabcde",
                         "HTTP/1.1 400 "));
-        try (var hurried = new PeerServer(DualPort.Early.REFUSE, List::of, SHORT)) {
+        try (var hurried = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT)) {
             hurried.serve();
             for (var one : cases) {
                 assertThat(hurried.raw(one.input()))
@@ -474,7 +474,7 @@ final class PeerPortTest {
 
     @Test
     void whoIsTooSlowIsCutOff() throws Exception {
-        try (var hurried = new PeerServer(DualPort.Early.REFUSE, List::of, SHORT)) {
+        try (var hurried = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT)) {
             hurried.serve();
             for (var half : List.of(
                     "",

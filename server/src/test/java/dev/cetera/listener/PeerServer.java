@@ -2,11 +2,11 @@ package dev.cetera.listener;
 
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.FakeNode;
-import dev.cetera.peer.api.PeerPages;
+import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.service.Services;
 import io.netty.channel.ChannelHandler;
@@ -23,35 +23,42 @@ public final class PeerServer implements AutoCloseable {
     private static final RpcLimits LIMITS = new RpcLimits(4, 1000);
 
     public final FakeNode node = new FakeNode();
-    public final Transport transport = Transport.best();
-    private final DualPort port;
+    public final EventLoops transport = EventLoops.best();
+    private final MuxListener port;
 
     /// One that serves.
     public PeerServer() throws BindFailure {
-        this(DualPort.Early.REFUSE, List::of, PortTimes.DEFAULT);
+        this(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT);
         serve();
     }
 
     /// One that is bound only, until [#serve].
-    public PeerServer(DualPort.Early early, Supplier<List<ChannelHandler>> front, PortTimes times) throws BindFailure {
-        this(early, front, times, Guard.NONE);
+    public PeerServer(
+            MuxListener.StartupPolicy startupPolicy, Supplier<List<ChannelHandler>> front, ConnectionTimeouts times)
+            throws BindFailure {
+        this(startupPolicy, front, times, ListenerSecurity.NONE);
     }
 
     /// One that is bound only, and guarded.
-    public PeerServer(DualPort.Early early, Supplier<List<ChannelHandler>> front, PortTimes times, Guard guard)
+    public PeerServer(
+            MuxListener.StartupPolicy startupPolicy,
+            Supplier<List<ChannelHandler>> front,
+            ConnectionTimeouts times,
+            ListenerSecurity listenerSecurity)
             throws BindFailure {
-        port = DualPort.forMembers(
+        port = MuxListener.forMembers(
                 transport,
-                List.of(new DualPort.Address(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", guard)),
+                List.of(new MuxListener.Address(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
                 LIMITS.maxMessageBytes(),
-                early,
+                startupPolicy,
                 front,
                 times);
     }
 
     public void serve() {
-        port.serve(new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), PeerPages.router(node));
+        port.serve(
+                new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), PeerEndpoints.router(node));
     }
 
     public InetSocketAddress address() {

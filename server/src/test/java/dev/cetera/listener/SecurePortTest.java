@@ -12,11 +12,11 @@ import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.logs.LogLines;
+import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
+import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
-import dev.cetera.net.Gate;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
+import dev.cetera.net.ListenerSecurity;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.CommonName;
 import dev.cetera.tls.ServerTls;
@@ -81,10 +81,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// The client port by TLS, with real sockets and strangers of every kind.
 @Timeout(60)
 class SecurePortTest {
-    private static final PortTimes SHORT = new PortTimes(400, 400, 400);
+    private static final ConnectionTimeouts SHORT = new ConnectionTimeouts(400, 400, 400);
 
     /// For clients that shake hands before they fall silent.
-    private static final PortTimes SHORT_THEN = new PortTimes(4000, 400, 400);
+    private static final ConnectionTimeouts SHORT_THEN = new ConnectionTimeouts(4000, 400, 400);
 
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -129,14 +129,16 @@ class SecurePortTest {
         return own.side(authority.file());
     }
 
-    private TestServer server(PortTimes times, Config.Tls side, Guard.Clear clear) throws IOException {
-        var server = new TestServer(times, new Guard(ServerTls.open(side, List.of(), ServerTls.Rules.NONE), clear));
+    private TestServer server(ConnectionTimeouts times, Config.Tls side, ListenerSecurity.Clear clear)
+            throws IOException {
+        var server = new TestServer(
+                times, new ListenerSecurity(ServerTls.open(side, List.of(), ServerTls.Rules.NONE), clear));
         opened.add(server);
         return server;
     }
 
     private TestServer server() throws IOException {
-        return server(PortTimes.DEFAULT, demanding(), Guard.Clear.REFUSED);
+        return server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.REFUSED);
     }
 
     private ManagedChannel grpc(TestServer server, Signed shown) throws IOException {
@@ -300,7 +302,7 @@ class SecurePortTest {
     /// As with etcd, whose gRPC has nothing to do with connections by TLS.
     @Test
     void onlyInTheClearAnIdleClientMayPingTooOften() throws Exception {
-        var server = server(PortTimes.DEFAULT, demanding(), Guard.Clear.SERVED);
+        var server = server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.SERVED);
         try (var clear = new Socket(
                         InetAddress.getLoopbackAddress(), server.address().getPort());
                 var secure = shaken(server, "h2")) {
@@ -431,7 +433,7 @@ class SecurePortTest {
 
     @Test
     void oneAddressCanTakeBothKinds() throws Exception {
-        var server = server(PortTimes.DEFAULT, demanding(), Guard.Clear.SERVED);
+        var server = server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.SERVED);
         put(server.channel());
         put(grpc(server, client));
         for (var scheme : List.of("http", "https")) {
@@ -470,8 +472,10 @@ class SecurePortTest {
     @Test
     void aRevokedCertificateIsRejectedWithWhatItNames() throws Exception {
         var named = authority.sign("named", Wish.of("alice", "IP:10.0.0.1", "DNS:a.example"));
-        var server =
-                server(PortTimes.DEFAULT, own.side(authority.file(), authority.revoke(named)), Guard.Clear.REFUSED);
+        var server = server(
+                ConnectionTimeouts.DEFAULT,
+                own.side(authority.file(), authority.revoke(named)),
+                ListenerSecurity.Clear.REFUSED);
         put(grpc(server, client));
 
         assertThatThrownBy(() -> put(grpc(server, named))).isInstanceOf(StatusRuntimeException.class);
@@ -488,7 +492,7 @@ class SecurePortTest {
 
     @Test
     void thousandsOfSilentConnectionsEndAndOthersGoOnMeanwhile() throws Exception {
-        var server = server(SHORT_THEN, demanding(), Guard.Clear.SERVED);
+        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.SERVED);
         var silent = new ArrayList<Socket>();
         opened.add(() -> {
             for (var socket : silent) {
@@ -511,7 +515,7 @@ class SecurePortTest {
 
     @Test
     void aHandshakeWithoutAnEndIsCutOff() throws Exception {
-        var server = server(SHORT, demanding(), Guard.Clear.REFUSED);
+        var server = server(SHORT, demanding(), ListenerSecurity.Clear.REFUSED);
         var hello = new byte[] {22, 3, 1, 1, 0, 1, 0, 0, (byte) 0xfc, 3, 3};
 
         trickle(server, hello, 0);
@@ -523,7 +527,7 @@ class SecurePortTest {
     @Test
     void nothingIsComputedForAHandshakeThatWasCutOffMeanwhile() throws Exception {
         var waiting = new ArrayDeque<Runnable>();
-        var open = new Gate(CompletableFuture.completedFuture("open"));
+        var open = new ConnectionGate(CompletableFuture.completedFuture("open"));
         var lines = new ListenerContext(
                 open,
                 () -> null,
@@ -536,9 +540,10 @@ class SecurePortTest {
                 waiting::add,
                 DirectServices.NONE,
                 new AtomicLong());
-        var guard = new Guard(ServerTls.open(demanding(), List.of(), ServerTls.Rules.NONE), Guard.Clear.REFUSED);
-        var connection = new EmbeddedChannel(
-                Entrance.of(guard, lines, ServerTls.Speech.HTTP_1, _ -> new ChannelInboundHandlerAdapter()));
+        var listenerSecurity = new ListenerSecurity(
+                ServerTls.open(demanding(), List.of(), ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
+        var connection = new EmbeddedChannel(TlsDetector.of(
+                listenerSecurity, lines, ServerTls.Protocols.HTTP_1, _ -> new ChannelInboundHandlerAdapter()));
         var dialing = java(client).createSSLEngine();
         dialing.setUseClientMode(true);
         dialing.beginHandshake();
@@ -594,7 +599,7 @@ class SecurePortTest {
 
     @Test
     void oneByteOfAHeaderNowAndThenIsNotEnough() throws Exception {
-        var server = server(SHORT_THEN, demanding(), Guard.Clear.REFUSED);
+        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.REFUSED);
         try (var socket = shaken(server)) {
             socket.getOutputStream().write("GET /version HTTP/1.1\r\nX: ".getBytes(StandardCharsets.US_ASCII));
             socket.setSoTimeout(50);
@@ -604,7 +609,7 @@ class SecurePortTest {
 
     @Test
     void whoIsSilentAfterTheHandshakeIsCutOff() throws Exception {
-        var server = server(SHORT_THEN, demanding(), Guard.Clear.REFUSED);
+        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.REFUSED);
         try (var socket = shaken(server, "h2")) {
             assertThat(socket.getApplicationProtocol()).isEqualTo("h2");
             assertThat(socket.getInputStream().readAllBytes()).isEmpty();
@@ -613,7 +618,7 @@ class SecurePortTest {
 
     @Test
     void whoIsSilentAfterThePrefaceIsCutOff() throws Exception {
-        var server = server(SHORT_THEN, demanding(), Guard.Clear.SERVED);
+        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.SERVED);
         try (var socket = shaken(server, "h2");
                 var clear = new Socket(
                         InetAddress.getLoopbackAddress(), server.address().getPort())) {

@@ -10,8 +10,8 @@ import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.service.Services;
 import io.grpc.netty.NettyChannelBuilder;
@@ -35,13 +35,13 @@ class SocketFileTest {
     @TempDir
     Path directory;
 
-    private final Transport transport = Transport.best();
+    private final EventLoops eventLoops = EventLoops.best();
     private final FakeNode node = new FakeNode();
     private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
 
     @AfterEach
     void close() {
-        transport.close();
+        eventLoops.close();
         node.close();
     }
 
@@ -49,10 +49,16 @@ class SocketFileTest {
         return directory.resolve("localhost:2379");
     }
 
-    private DualPort bind() throws BindFailure {
-        var address = new DualPort.Address(transport.file(file().toString()), "localhost:2379");
-        var port = DualPort.forClients(
-                transport, List.of(address), 1000, new KeepAlive(0, 0, 0), metrics, List::of, PortTimes.DEFAULT);
+    private MuxListener bind() throws BindFailure {
+        var address = new MuxListener.Address(eventLoops.file(file().toString()), "localhost:2379");
+        var port = MuxListener.forClients(
+                eventLoops,
+                List.of(address),
+                1000,
+                new KeepAlive(0, 0, 0),
+                metrics,
+                List::of,
+                ConnectionTimeouts.DEFAULT);
         port.serve(new Services(node, TestServer.LIMITS, metrics, List.of()), OpsRoutes.client(node, metrics, _ -> {}));
         return port;
     }
@@ -70,9 +76,9 @@ class SocketFileTest {
         try (var port = bind()) {
             assertThat(page()).contains("\"etcdserver\":\"3.3.27\"");
             assertThat(port.addresses()).isEmpty();
-            var channel = NettyChannelBuilder.forAddress(transport.file(file().toString()))
-                    .eventLoopGroup(transport.workers())
-                    .channelType(transport.outgoingFileType())
+            var channel = NettyChannelBuilder.forAddress(eventLoops.file(file().toString()))
+                    .eventLoopGroup(eventLoops.workers())
+                    .channelType(eventLoops.outgoingFileType())
                     .usePlaintext()
                     .build();
             var answer = KVGrpc.newBlockingStub(channel)

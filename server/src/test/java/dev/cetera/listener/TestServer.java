@@ -4,9 +4,9 @@ import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.service.Services;
@@ -25,49 +25,50 @@ public final class TestServer implements AutoCloseable {
 
     public final FakeNode node = new FakeNode();
     public final Metrics metrics = new Metrics(Metrics.Detail.WITH_DURATIONS);
-    public final DualPort port;
+    public final MuxListener port;
     public final Services services;
-    private final Transport transport = Transport.best();
+    private final EventLoops eventLoops = EventLoops.best();
     private final ManagedChannel channel;
 
     public TestServer() throws BindFailure {
-        this(PortTimes.DEFAULT);
+        this(ConnectionTimeouts.DEFAULT);
     }
 
-    public TestServer(PortTimes times) throws BindFailure {
-        this(times, Guard.NONE);
+    public TestServer(ConnectionTimeouts times) throws BindFailure {
+        this(times, ListenerSecurity.NONE);
     }
 
-    public TestServer(PortTimes times, Guard guard) throws BindFailure {
-        this(times, guard, List::of, List.of(), LIMITS);
+    public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity) throws BindFailure {
+        this(times, listenerSecurity, List::of, List.of(), LIMITS);
     }
 
     /// @param front makes the handlers before the pages
-    public TestServer(PortTimes times, Guard guard, Supplier<List<ChannelHandler>> front) throws BindFailure {
-        this(times, guard, front, List.of(), LIMITS);
+    public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity, Supplier<List<ChannelHandler>> front)
+            throws BindFailure {
+        this(times, listenerSecurity, front, List.of(), LIMITS);
     }
 
     /// Serves others beside those that the node is behind.
-    public TestServer(PortTimes times, List<ServerServiceDefinition> others) throws BindFailure {
-        this(times, Guard.NONE, List::of, others, LIMITS);
+    public TestServer(ConnectionTimeouts times, List<ServerServiceDefinition> others) throws BindFailure {
+        this(times, ListenerSecurity.NONE, List::of, others, LIMITS);
     }
 
     /// Takes requests of another size than most tests need.
     public TestServer(RpcLimits limits) throws BindFailure {
-        this(PortTimes.DEFAULT, Guard.NONE, List::of, List.of(), limits);
+        this(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, List::of, List.of(), limits);
     }
 
     private TestServer(
-            PortTimes times,
-            Guard guard,
+            ConnectionTimeouts times,
+            ListenerSecurity listenerSecurity,
             Supplier<List<ChannelHandler>> front,
             List<ServerServiceDefinition> others,
             RpcLimits limits)
             throws BindFailure {
-        port = DualPort.forClients(
-                transport,
-                List.of(new DualPort.Address(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", guard)),
+        port = MuxListener.forClients(
+                eventLoops,
+                List.of(new MuxListener.Address(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
                 limits.maxMessageBytes(),
                 new KeepAlive(5_000_000_000L, 7_200_000_000_000L, 20_000_000_000L),
                 metrics,
@@ -88,19 +89,19 @@ public final class TestServer implements AutoCloseable {
 
     /// As if clients of other ports had left so many bytes of answers unread.
     public void leaveUnsentElsewhere(long bytes) {
-        transport.unsent().addAndGet(bytes);
+        eventLoops.unsent().addAndGet(bytes);
     }
 
     /// What is in memory for clients that don't read, as far as it is counted for all of them together.
     public long unsent() {
-        return transport.unsent().get();
+        return eventLoops.unsent().get();
     }
 
     @Override
     public void close() {
         channel.shutdownNow();
         port.close();
-        transport.close();
+        eventLoops.close();
         node.close();
     }
 }

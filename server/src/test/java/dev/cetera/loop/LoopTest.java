@@ -165,8 +165,8 @@ class LoopTest {
         var told = new CompletableFuture<Throwable>();
         var loop = new Loop<String>("breaking", told::complete);
         loop.does(batch -> {
-            if (Thread.currentThread() instanceof Round round) {
-                round.atItsEnd(() -> {
+            if (Thread.currentThread() instanceof BatchScope batchScope) {
+                batchScope.atItsEnd(() -> {
                     throw new IllegalStateException("put off by " + batch);
                 });
             }

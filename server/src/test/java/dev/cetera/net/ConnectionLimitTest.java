@@ -3,9 +3,9 @@ package dev.cetera.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.KeepAlive;
-import dev.cetera.http.Busy;
+import dev.cetera.http.BusyThreads;
 import dev.cetera.http.HttpPipeline;
-import dev.cetera.listener.DualPort;
+import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.LogLines;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.testkit.Await;
@@ -154,18 +154,18 @@ class ConnectionLimitTest {
 
     @Test
     void connectionsCountBeforeTheirEventLoopGetsToThem() throws Exception {
-        var free = new DualPort.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0");
+        var free = new MuxListener.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0");
         try (var log = new LogLines("embed");
-                var transport = Transport.best(limit);
-                var port = DualPort.forClients(
-                        transport,
+                var eventLoops = EventLoops.best(limit);
+                var port = MuxListener.forClients(
+                        eventLoops,
                         List.of(free),
                         1000,
                         new KeepAlive(0, 0, 0),
                         new Metrics(Metrics.Detail.BASIC),
                         List::of,
-                        PortTimes.DEFAULT);
-                var _ = new Busy(transport.workers())) {
+                        ConnectionTimeouts.DEFAULT);
+                var _ = new BusyThreads(eventLoops.workers())) {
             var address = port.addresses().getFirst();
             try (var _ = new Socket(address.getAddress(), address.getPort());
                     var _ = new Socket(address.getAddress(), address.getPort())) {

@@ -49,7 +49,7 @@ import dev.cetera.api.etcdserverpb.ResponseOp;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.Room;
+import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.schema.KeyValue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -91,22 +91,22 @@ public final class FakeNode implements Node, AutoCloseable {
     /// Why no learner is promoted; null when it is.
     public volatile @Nullable Refusal promotion;
     /// What every range is answered with, when it is not null.
-    public volatile @Nullable LongAnswer list;
+    public volatile @Nullable StreamedRange list;
     /// For long answers.
-    public volatile Room room = new Room(Long.MAX_VALUE);
+    public volatile ResponseMemoryBudget room = new ResponseMemoryBudget(Long.MAX_VALUE);
     /// While true nothing is answered.
     public volatile boolean silent;
     /// Renewals that a test answers itself; null when they are answered here.
-    public volatile @Nullable List<Answer<LeaseKeepAliveResponse>> renewals;
+    public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> renewals;
 
     @Override
     public void close() {
         answers.close();
     }
 
-    private <T> void answer(Answer<T> answer, T value) {
+    private <T> void answer(Callback<T> callback, T value) {
         if (!silent) {
-            answers.execute(() -> answer.done(value));
+            answers.execute(() -> callback.done(value));
         }
     }
 
@@ -130,18 +130,18 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void identify(String token, Answer<Caller> answer) {
-        answer(answer, new Caller.Named(token));
+    public void identify(String token, Callback<Caller> callback) {
+        answer(callback, new Caller.User(token));
     }
 
     @Override
-    public void authenticate(AuthenticateRequest request, Answer<AuthenticateResponse> answer) {
-        answer.refused(Refusal.AUTH_NOT_ENABLED);
+    public void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
+        callback.refused(Refusal.AUTH_NOT_ENABLED);
     }
 
     @Override
-    public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Answer<T> answer) {
-        answer.refused(Refusal.USER_NOT_FOUND);
+    public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+        callback.refused(Refusal.USER_NOT_FOUND);
     }
 
     @Override
@@ -200,24 +200,24 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public Room room() {
+    public ResponseMemoryBudget room() {
         return room;
     }
 
     @Override
-    public synchronized void range(RangeRequest request, Answer<RangeAnswer> answer) {
+    public synchronized void range(RangeRequest request, Callback<RawRangeResponse> callback) {
         seen.add(request);
         if (request.getRevision() > revision) {
-            answers.execute(() -> answer.refused(Refusal.FUTURE_REVISION));
+            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
             return;
         }
-        answer(answer, ranged(request));
+        answer(callback, ranged(request));
     }
 
-    private RangeAnswer ranged(RangeRequest request) {
+    private RawRangeResponse ranged(RangeRequest request) {
         var rest = list;
         if (rest != null) {
-            return new RangeAnswer(revision, List.of(), rest, false, rest.number());
+            return new RawRangeResponse(revision, List.of(), rest, false, rest.number());
         }
         var found = matching(request.getKey(), request.getRangeEnd());
         boolean cut = request.getLimit() > 0 && found.size() > request.getLimit();
@@ -225,7 +225,7 @@ public final class FakeNode implements Node, AutoCloseable {
                 request.getCountOnly() ? List.<KeyValue>of() : cut ? found.subList(0, (int) request.getLimit()) : found;
         var told =
                 request.getKeysOnly() ? kvs.stream().map(KeyValue::withoutValue).toList() : List.copyOf(kvs);
-        return new RangeAnswer(revision, told, cut, found.size());
+        return new RawRangeResponse(revision, told, cut, found.size());
     }
 
     private static dev.cetera.api.mvccpb.KeyValue message(KeyValue kv) {
@@ -246,15 +246,15 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void put(PutRequest request, Answer<PutResponse> answer) {
+    public synchronized void put(PutRequest request, Callback<PutResponse> callback) {
         seen.add(request);
         if (request.getLease() != 0 && !leases.containsKey(request.getLease())) {
-            answers.execute(() -> answer.refused(Refusal.LEASE_NOT_FOUND));
+            answers.execute(() -> callback.refused(Refusal.LEASE_NOT_FOUND));
             return;
         }
         revision++;
         putting(request);
-        answer(answer, PutResponse.newBuilder().setHeader(header(revision)).build());
+        answer(callback, PutResponse.newBuilder().setHeader(header(revision)).build());
     }
 
     private void putting(PutRequest request) {
@@ -270,18 +270,20 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void deleteRange(DeleteRangeRequest request, Answer<DeleteRangeResponse> answer) {
+    public synchronized void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
         seen.add(request);
         var found = matching(request.getKey(), request.getRangeEnd());
         if (!found.isEmpty()) {
             revision++;
         }
         found.forEach(kv -> keys.remove(ByteString.copyFrom(kv.key())));
-        answer(answer, DeleteRangeResponse.newBuilder().setDeleted(found.size()).build());
+        answer(
+                callback,
+                DeleteRangeResponse.newBuilder().setDeleted(found.size()).build());
     }
 
     @Override
-    public synchronized void txn(TxnRequest request, Answer<TxnResponse> answer) {
+    public synchronized void txn(TxnRequest request, Callback<TxnResponse> callback) {
         seen.add(request);
         revision++;
         var response = TxnResponse.newBuilder().setSucceeded(true).setHeader(header(revision));
@@ -300,32 +302,32 @@ public final class FakeNode implements Node, AutoCloseable {
             }
             response.addResponses(answered);
         }
-        answer(answer, response.build());
+        answer(callback, response.build());
     }
 
     @Override
-    public synchronized void compact(CompactionRequest request, Answer<CompactionResponse> answer) {
+    public synchronized void compact(CompactionRequest request, Callback<CompactionResponse> callback) {
         if (request.getRevision() > revision) {
-            answers.execute(() -> answer.refused(Refusal.FUTURE_REVISION));
+            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
             return;
         }
-        answer(answer, CompactionResponse.getDefaultInstance());
+        answer(callback, CompactionResponse.getDefaultInstance());
     }
 
     @Override
-    public void linearize(Answer<Long> answer) {
+    public void linearize(Callback<Long> callback) {
         if (behind) {
-            answers.execute(() -> answer.refused(Refusal.TIMED_OUT));
+            answers.execute(() -> callback.refused(Refusal.TIMED_OUT));
         } else {
-            answer(answer, revision());
+            answer(callback, revision());
         }
     }
 
     @Override
-    public synchronized void leaseGrant(LeaseGrantRequest request, Answer<LeaseGrantResponse> answer) {
+    public synchronized void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
         leases.put(request.getID(), request.getTTL());
         answer(
-                answer,
+                callback,
                 LeaseGrantResponse.newBuilder()
                         .setID(request.getID())
                         .setTTL(request.getTTL())
@@ -333,27 +335,27 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void leaseRevoke(LeaseRevokeRequest request, Answer<LeaseRevokeResponse> answer) {
+    public synchronized void leaseRevoke(LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback) {
         if (leases.remove(request.getID()) == null) {
-            answers.execute(() -> answer.refused(Refusal.LEASE_NOT_FOUND));
+            answers.execute(() -> callback.refused(Refusal.LEASE_NOT_FOUND));
             return;
         }
-        answer(answer, LeaseRevokeResponse.getDefaultInstance());
+        answer(callback, LeaseRevokeResponse.getDefaultInstance());
     }
 
     @Override
-    public synchronized void leaseRenew(long leaseId, Answer<LeaseKeepAliveResponse> answer) {
+    public synchronized void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback) {
         var held = renewals;
         if (held != null) {
-            held.add(answer);
+            held.add(callback);
             return;
         }
         if (!leader) {
-            answers.execute(() -> answer.refused(Refusal.NO_LEADER));
+            answers.execute(() -> callback.refused(Refusal.NO_LEADER));
             return;
         }
         answer(
-                answer,
+                callback,
                 LeaseKeepAliveResponse.newBuilder()
                         .setID(leaseId)
                         .setTTL(leases.getOrDefault(leaseId, 0L))
@@ -361,9 +363,10 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void leaseTimeToLive(LeaseTimeToLiveRequest request, Answer<LeaseTimeToLiveResponse> answer) {
+    public synchronized void leaseTimeToLive(
+            LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         answer(
-                answer,
+                callback,
                 LeaseTimeToLiveResponse.newBuilder()
                         .setID(request.getID())
                         .setTTL(leases.getOrDefault(request.getID(), -1L))
@@ -376,20 +379,20 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void caughtUp(Answer<Long> answer) {
+    public void caughtUp(Callback<Long> callback) {
         if (behind) {
-            answers.execute(() -> answer.refused(Refusal.TIMED_OUT));
+            answers.execute(() -> callback.refused(Refusal.TIMED_OUT));
         } else {
-            answer(answer, 9L);
+            answer(callback, 9L);
         }
     }
 
     @Override
-    public synchronized void renewAsPrimary(long lease, Answer<Long> answer) {
+    public synchronized void renewAsPrimary(long lease, Callback<Long> callback) {
         if (!leader) {
-            answers.execute(() -> answer.refused(behind ? Refusal.TIMED_OUT : Refusal.NOT_LEADER));
+            answers.execute(() -> callback.refused(behind ? Refusal.TIMED_OUT : Refusal.NOT_LEADER));
         } else {
-            answer(answer, leases.getOrDefault(lease, 0L));
+            answer(callback, leases.getOrDefault(lease, 0L));
         }
     }
 
@@ -403,67 +406,67 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public synchronized void leaseLeases(Answer<LeaseLeasesResponse> answer) {
+    public synchronized void leaseLeases(Callback<LeaseLeasesResponse> callback) {
         var response = LeaseLeasesResponse.newBuilder();
         leases.keySet()
                 .forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-        answer(answer, response.build());
+        answer(callback, response.build());
     }
 
     @Override
-    public void alarm(AlarmRequest request, Answer<AlarmResponse> answer) {
-        answer(answer, AlarmResponse.newBuilder().addAllAlarms(alarms).build());
+    public void alarm(AlarmRequest request, Callback<AlarmResponse> callback) {
+        answer(callback, AlarmResponse.newBuilder().addAllAlarms(alarms).build());
     }
 
     @Override
-    public void memberList(Answer<MemberListResponse> answer) {
+    public void memberList(Callback<MemberListResponse> callback) {
         var member = Member.newBuilder()
                 .setID(-1)
                 .setName("s1")
                 .addPeerURLs("http://p")
                 .addClientURLs("http://c");
-        answer(answer, MemberListResponse.newBuilder().addMembers(member).build());
+        answer(callback, MemberListResponse.newBuilder().addMembers(member).build());
     }
 
     @Override
-    public void memberAdd(MemberAddRequest request, Answer<MemberAddResponse> answer) {
+    public void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback) {
         seen.add(request);
-        answer(answer, MemberAddResponse.getDefaultInstance());
+        answer(callback, MemberAddResponse.getDefaultInstance());
     }
 
     @Override
-    public void memberRemove(MemberRemoveRequest request, Answer<MemberRemoveResponse> answer) {
+    public void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
         seen.add(request);
-        answer(answer, MemberRemoveResponse.getDefaultInstance());
+        answer(callback, MemberRemoveResponse.getDefaultInstance());
     }
 
     @Override
-    public void memberUpdate(MemberUpdateRequest request, Answer<MemberUpdateResponse> answer) {
+    public void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
         seen.add(request);
-        answer(answer, MemberUpdateResponse.getDefaultInstance());
+        answer(callback, MemberUpdateResponse.getDefaultInstance());
     }
 
     @Override
-    public void memberPromote(MemberPromoteRequest request, Answer<MemberPromoteResponse> answer) {
+    public void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
         seen.add(request);
         var why = promotion;
         if (why != null) {
-            answers.execute(() -> answer.refused(why));
+            answers.execute(() -> callback.refused(why));
         } else {
-            answer(answer, MemberPromoteResponse.getDefaultInstance());
+            answer(callback, MemberPromoteResponse.getDefaultInstance());
         }
     }
 
     @Override
-    public void moveLeader(MoveLeaderRequest request, Answer<MoveLeaderResponse> answer) {
+    public void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
         seen.add(request);
-        answer(answer, MoveLeaderResponse.getDefaultInstance());
+        answer(callback, MoveLeaderResponse.getDefaultInstance());
     }
 
     @Override
-    public void status(Answer<StatusResponse> answer) {
+    public void status(Callback<StatusResponse> callback) {
         answer(
-                answer,
+                callback,
                 StatusResponse.newBuilder()
                         .setDbSize(20480)
                         .setLeader(memberId())
@@ -473,28 +476,28 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void defragment(Answer<DefragmentResponse> answer) {
-        answer(answer, DefragmentResponse.getDefaultInstance());
+    public void defragment(Callback<DefragmentResponse> callback) {
+        answer(callback, DefragmentResponse.getDefaultInstance());
     }
 
     @Override
-    public void hash(Answer<HashResponse> answer) {
-        answer(answer, HashResponse.newBuilder().setHash(7).build());
+    public void hash(Callback<HashResponse> callback) {
+        answer(callback, HashResponse.newBuilder().setHash(7).build());
     }
 
     @Override
-    public void hashKv(long atRevision, Answer<HashKVResponse> answer) {
+    public void hashKv(long atRevision, Callback<HashKVResponse> callback) {
         if (atRevision > revision()) {
-            answers.execute(() -> answer.refused(Refusal.FUTURE_REVISION));
+            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
             return;
         }
         answer(
-                answer,
+                callback,
                 HashKVResponse.newBuilder().setHash(8).setCompactRevision(-1).build());
     }
 
     @Override
-    public void snapshot(Answer<SnapshotSource> answer) {
+    public void snapshot(Callback<SnapshotSource> callback) {
         var rest = ByteBuffer.wrap(image);
         var source = new SnapshotSource() {
             @Override
@@ -524,6 +527,6 @@ public final class FakeNode implements Node, AutoCloseable {
             }
         };
         images.add(source);
-        answer(answer, source);
+        answer(callback, source);
     }
 }

@@ -66,7 +66,7 @@ class HandshakeTest {
 
     private static SSLSession shake(ServerTls server, ClientTls client, String host) throws IOException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
-        var accepting = server.newHandler(allocator, ServerTls.Speech.HTTP_1_AND_2, Runnable::run, 1000)
+        var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
                 .engine();
         var dialing =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
@@ -125,8 +125,8 @@ class HandshakeTest {
         var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
 
         assertThatThrownBy(() -> shake(open(side(server)), ClientTls.open(silent, List.of(), "", "")))
-                .satisfies(
-                        failed -> assertThat(Reasons.of(failed)).isEqualTo("tls: client didn't provide a certificate"));
+                .satisfies(failed ->
+                        assertThat(HandshakeErrors.of(failed)).isEqualTo("tls: client didn't provide a certificate"));
         var undemanding =
                 new Config.Tls(server.certificate().toString(), server.key().toString(), "", "", "", false, false);
         assertThat(ServerTls.shown(shake(open(undemanding), ClientTls.open(silent, List.of(), "", ""))))
@@ -156,7 +156,7 @@ class HandshakeTest {
         var stranger = other.sign("stranger", Wish.of("member", ADDRESS));
 
         assertThatThrownBy(() -> shake(open(side(server)), dialing(stranger)))
-                .satisfies(failed -> assertThat(Reasons.of(failed))
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed))
                         .isEqualTo("tls: failed to verify certificate: x509: certificate signed by unknown authority"));
     }
 
@@ -191,7 +191,7 @@ class HandshakeTest {
         var old = authority.sign("old", Wish.of("member", ADDRESS).expired());
 
         assertThatThrownBy(() -> shake(open(side(server)), dialing(old)))
-                .satisfies(failed -> assertThat(Reasons.of(failed)).endsWith(Reasons.EXPIRED));
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).endsWith(HandshakeErrors.EXPIRED));
     }
 
     @Test
@@ -216,7 +216,7 @@ class HandshakeTest {
         shake(tls, dialing(client));
 
         assertThatThrownBy(() -> shake(tls, dialing(other)))
-                .satisfies(failed -> assertThat(Reasons.of(failed)).isEqualTo(Trust.NAME_REFUSED));
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(CaTrustManager.NAME_REFUSED));
     }
 
     @Test
@@ -224,14 +224,14 @@ class HandshakeTest {
         var strict = ClientTls.open(side(client), List.of(), "member", "");
 
         assertThatThrownBy(() -> shake(open(side(server)), strict))
-                .satisfies(failed -> assertThat(Reasons.of(failed)).isEqualTo(Trust.NAME_REFUSED));
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(CaTrustManager.NAME_REFUSED));
         shake(open(side(client)), strict);
     }
 
     /// What a server logs of a caller who does not take its certificate.
     private static String told(ServerTls server, ClientTls client, String host) throws TlsException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
-        var accepting = server.newHandler(allocator, ServerTls.Speech.HTTP_1_AND_2, Runnable::run, 1000)
+        var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
                 .engine();
         var dialing =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
@@ -244,7 +244,7 @@ class HandshakeTest {
             step(accepting, there, ByteBuffer.allocate(1 << 16));
             return "";
         } catch (SSLException heard) {
-            return Reasons.of(heard);
+            return HandshakeErrors.of(heard);
         }
     }
 
@@ -307,12 +307,12 @@ class HandshakeTest {
         var pod =
                 authority.sign("pod", Wish.of("member", "DNS:*.peers.invalid")).x509();
         var here = InetAddress.getLoopbackAddress();
-        PeerAddresses.check(pod, here, _ -> List.of("a.clients.invalid", "a.peers.invalid"));
+        PeerAddressVerifier.check(pod, here, _ -> List.of("a.clients.invalid", "a.peers.invalid"));
 
-        assertThatThrownBy(() -> PeerAddresses.check(pod, here, _ -> List.of("a.clients.invalid")))
+        assertThatThrownBy(() -> PeerAddressVerifier.check(pod, here, _ -> List.of("a.clients.invalid")))
                 .hasMessage("tls: \"127.0.0.1\" does not match any of DNSNames [\"*.peers.invalid\"]");
-        assertThat(AddressNames.question(new byte[] {10, 0, 0, -1})).isEqualTo("255.0.0.10.in-addr.arpa");
-        assertThat(AddressNames.question(InetAddress.ofLiteral("2001:db8::1").getAddress()))
+        assertThat(ReverseDns.question(new byte[] {10, 0, 0, -1})).isEqualTo("255.0.0.10.in-addr.arpa");
+        assertThat(ReverseDns.question(InetAddress.ofLiteral("2001:db8::1").getAddress()))
                 .startsWith("1.0.0.0.")
                 .endsWith(".0.0.0.8.b.d.0.1.0.0.2.ip6.arpa");
     }
@@ -354,8 +354,7 @@ class HandshakeTest {
         var damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         Files.writeString(bundle, damaged + Files.readString(authority.file()));
 
-        assertThat(SystemAuthorities.of(Map.of("SSL_CERT_FILE", bundle.toString())))
-                .containsExactly(authority.certificate());
+        assertThat(SystemRoots.of(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(authority.certificate());
     }
 
     @Test
@@ -386,8 +385,8 @@ class HandshakeTest {
         assertThat(Files.readString(Path.of(made.key()))).isEqualTo(before).contains("EC PRIVATE KEY");
         assertThat(Files.getPosixFilePermissions(Path.of(made.key())))
                 .containsExactlyInAnyOrder(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
-        var read = Identity.read(made.certificate(), made.key());
-        assertThat(PeerAddresses.addresses(read.chain().getFirst())).containsExactly("127.0.0.1");
-        assertThat(PeerAddresses.hosts(read.chain().getFirst())).containsExactly("localhost");
+        var read = CertifiedKey.read(made.certificate(), made.key());
+        assertThat(PeerAddressVerifier.addresses(read.chain().getFirst())).containsExactly("127.0.0.1");
+        assertThat(PeerAddressVerifier.hosts(read.chain().getFirst())).containsExactly("localhost");
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jwt.SignedJWT;
-import dev.cetera.token.Tokens.Claim;
+import dev.cetera.token.TokenProvider.Claim;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -22,7 +22,7 @@ class TokenOptionsTest {
         return Path.of(found.toURI()).toString();
     }
 
-    private static Tokens tokens(String flag) throws IOException {
+    private static TokenProvider tokens(String flag) throws IOException {
         return TokenOptions.tokens(flag, 300, () -> 0);
     }
 
@@ -32,27 +32,27 @@ class TokenOptionsTest {
 
     @Test
     void thereAreThreeKinds() throws Exception {
-        assertThat(tokens("simple")).isInstanceOf(SimpleTokens.class);
-        assertThat(tokens("")).isInstanceOf(NoTokens.class);
+        assertThat(tokens("simple")).isInstanceOf(SimpleTokenProvider.class);
+        assertThat(tokens("")).isInstanceOf(NopTokenProvider.class);
         assertThat(tokens(jwt("rsa-public.pem", "rsa.pem", ",sign-method=RS256")))
-                .isInstanceOf(SignedTokens.class);
+                .isInstanceOf(JwtTokenProvider.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"})
     void allMethodsOfEtcd33Sign(String method) throws Exception {
-        var tokens = tokens(jwt("rsa-public.pem", "rsa-pkcs1.pem", ",sign-method=" + method));
-        var issued = Objects.requireNonNull(tokens.issue("u", 1));
-        assertThat(tokens.read(issued.signed())).isEqualTo(new Claim("u", 1));
+        var tokenProvider = tokens(jwt("rsa-public.pem", "rsa-pkcs1.pem", ",sign-method=" + method));
+        var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
+        assertThat(tokenProvider.read(issued.signed())).isEqualTo(new Claim("u", 1));
     }
 
     @Test
     void otherFormsOfKeysAreReadToo() throws Exception {
         tokens(jwt("rsa-certificate.pem", "rsa.pem", ",sign-method=RS256"));
         for (var key : List.of("ec.pem", "ec-sec1.pem", "ec-parameters.pem")) {
-            var tokens = tokens(jwt("ec-public.pem", key, ",sign-method=ES256,ttl=5m"));
-            var issued = Objects.requireNonNull(tokens.issue("u", 1));
-            assertThat(tokens.read(issued.signed())).as(key).isEqualTo(new Claim("u", 1));
+            var tokenProvider = tokens(jwt("ec-public.pem", key, ",sign-method=ES256,ttl=5m"));
+            var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
+            assertThat(tokenProvider.read(issued.signed())).as(key).isEqualTo(new Claim("u", 1));
         }
     }
 
@@ -63,10 +63,10 @@ class TokenOptionsTest {
         assertThat(issued).hasSize(5);
         for (var token : issued) {
             var method = SignedJWT.parse(token).getHeader().getAlgorithm();
-            var tokens = tokens(jwt("rsa-public.pem", "rsa.pem", ",sign-method=" + method));
-            assertThat(tokens.read(token)).as(method.getName()).isEqualTo(new Claim("root", 4));
+            var tokenProvider = tokens(jwt("rsa-public.pem", "rsa.pem", ",sign-method=" + method));
+            assertThat(tokenProvider.read(token)).as(method.getName()).isEqualTo(new Claim("root", 4));
             var forged = token.replace(".eyJyZXZ", ".eyJyZXY");
-            assertThat(tokens.read(forged)).as(forged).isNull();
+            assertThat(tokenProvider.read(forged)).as(forged).isNull();
         }
     }
 

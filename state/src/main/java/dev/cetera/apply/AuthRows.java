@@ -1,6 +1,6 @@
 package dev.cetera.apply;
 
-import dev.cetera.auth.Accounts;
+import dev.cetera.auth.AuthStore;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Snapshot;
@@ -19,11 +19,11 @@ final class AuthRows {
         void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException;
     }
 
-    static Accounts.Stored of(Backend backend) throws IOException {
+    static AuthStore.Stored of(Backend backend) throws IOException {
         return read(backend::forEach);
     }
 
-    static Accounts.Stored of(Snapshot file) throws IOException {
+    static AuthStore.Stored of(Snapshot file) throws IOException {
         return read((bucket, visitor) -> {
             if (file.has(bucket)) {
                 var cursor = file.cursor(bucket);
@@ -34,13 +34,13 @@ final class AuthRows {
         });
     }
 
-    private static Accounts.Stored read(Source source) throws IOException {
+    private static AuthStore.Stored read(Source source) throws IOException {
         var settings = new HashMap<String, byte[]>();
         source.forEach(Bucket.AUTH, (key, value) -> settings.put(new String(key, StandardCharsets.UTF_8), value));
         var users = new ArrayList<byte[]>();
         source.forEach(Bucket.AUTH_USERS, (_, value) -> users.add(value));
         var roles = new ArrayList<byte[]>();
         source.forEach(Bucket.AUTH_ROLES, (_, value) -> roles.add(value));
-        return new Accounts.Stored(settings, users, roles);
+        return new AuthStore.Stored(settings, users, roles);
     }
 }

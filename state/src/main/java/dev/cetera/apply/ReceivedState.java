@@ -1,13 +1,13 @@
 package dev.cetera.apply;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.cetera.auth.Accounts;
+import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.lease.LeaseRow;
-import dev.cetera.lease.Leases;
-import dev.cetera.mvcc.Contents;
+import dev.cetera.lease.Lessor;
+import dev.cetera.mvcc.LoadedIndex;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.schema.Bucket;
@@ -25,13 +25,14 @@ import java.util.List;
 /// The state in a database that another member has sent: looked at before anything comes to depend on it, and
 /// read into memory when it takes the place of this member's own.
 public final class ReceivedState {
-    private final Contents contents;
+    private final LoadedIndex loadedIndex;
     private final List<LeaseRow> leases;
     private final List<byte[]> alarms;
-    private final Accounts.Loaded accounts;
+    private final AuthStore.Loaded accounts;
 
-    private ReceivedState(Contents contents, List<LeaseRow> leases, List<byte[]> alarms, Accounts.Loaded accounts) {
-        this.contents = contents;
+    private ReceivedState(
+            LoadedIndex loadedIndex, List<LeaseRow> leases, List<byte[]> alarms, AuthStore.Loaded accounts) {
+        this.loadedIndex = loadedIndex;
         this.leases = leases;
         this.alarms = alarms;
         this.accounts = accounts;
@@ -40,17 +41,17 @@ public final class ReceivedState {
     static ReceivedState read(Replacement database, StoreLimits limits) throws IOException {
         try (var file = database.snapshot()) {
             return new ReceivedState(
-                    Contents.of(file, database.path(), limits),
+                    LoadedIndex.of(file, database.path(), limits),
                     leases(file),
                     keys(file, Bucket.ALARM),
-                    Accounts.read(AuthRows.of(file)));
+                    AuthStore.read(AuthRows.of(file)));
         } catch (InvalidProtocolBufferException damaged) {
             throw unreadable(database.path(), damaged);
         }
     }
 
-    Contents contents() {
-        return contents;
+    LoadedIndex contents() {
+        return loadedIndex;
     }
 
     List<LeaseRow> leases() {
@@ -61,7 +62,7 @@ public final class ReceivedState {
         return alarms;
     }
 
-    Accounts.Loaded accounts() {
+    AuthStore.Loaded accounts() {
         return accounts;
     }
 
@@ -111,9 +112,9 @@ public final class ReceivedState {
             }
         }
         try {
-            new Leases(0).restore(leases(file));
+            new Lessor(0).restore(leases(file));
             Alarms.restore(keys(file, Bucket.ALARM));
-            var _ = Accounts.read(AuthRows.of(file));
+            var _ = AuthStore.read(AuthRows.of(file));
         } catch (InvalidProtocolBufferException damaged) {
             throw unreadable(path, damaged);
         }

@@ -5,8 +5,8 @@ import dev.cetera.mvcc.StoreLimits;
 
 /// Those of all parts of a [StateMachine]. Members of a cluster may have different ones. Immutable.
 ///
-/// @param freeAnswerBytes up to which an answer takes nothing of the [Room] that all share
+/// @param freeAnswerBytes up to which an answer takes nothing of the [ResponseMemoryBudget] that all share
 public record StateLimits(StoreLimits store, LeaseLimits leases, long freeAnswerBytes) {
     public static final StateLimits DEFAULTS =
-            new StateLimits(StoreLimits.DEFAULTS, LeaseLimits.DEFAULTS, Room.FREE_BYTES);
+            new StateLimits(StoreLimits.DEFAULTS, LeaseLimits.DEFAULTS, ResponseMemoryBudget.FREE_BYTES);
 }

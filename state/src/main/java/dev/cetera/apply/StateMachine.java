@@ -17,19 +17,19 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.auth.Accounts;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Authorization;
-import dev.cetera.auth.Credentials;
-import dev.cetera.auth.Identity;
+import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
-import dev.cetera.lease.Grant;
+import dev.cetera.lease.GrantResult;
 import dev.cetera.lease.LeaseRow;
-import dev.cetera.lease.Leases;
+import dev.cetera.lease.Lessor;
+import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Compaction;
-import dev.cetera.mvcc.Feed;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.View;
@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /// All replicated state of a member, and the one way to change it.
 ///
-/// Confined to the applier, except what its parts say of themselves: [Store] and [Leases] are read from any
-/// thread, [Alarms], [Accounts] and [Members] show a moment.
+/// Confined to the applier, except what its parts say of themselves: [Store] and [Lessor] are read from any
+/// thread, [Alarms], [AuthStore] and [Members] show a moment.
 public final class StateMachine {
     /// The state as the files held it, and what is still to be done.
     ///
@@ -67,18 +67,18 @@ public final class StateMachine {
 
     private final Backend backend;
     private final Store store;
-    private final Leases leases;
+    private final Lessor lessor;
     private final Alarms alarms;
-    private final Accounts accounts;
+    private final AuthStore authStore;
     private final V2Store legacy;
     private final Members members;
     private final Quota quota;
-    private final Room room;
-    private final Transactions transactions;
-    private final AuthRequests authRequests;
-    private final MemberEntries memberEntries;
+    private final ResponseMemoryBudget budget;
+    private final TxnApplier txnApplier;
+    private final AuthApplier authApplier;
+    private final MembershipApplier membershipApplier;
     private final ClusterVersion release;
-    private final Feed watchers;
+    private final ChangeListener watchers;
 
     /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
     private long contained;
@@ -86,28 +86,28 @@ public final class StateMachine {
     private StateMachine(
             Backend backend,
             Store store,
-            Leases leases,
+            Lessor lessor,
             Alarms alarms,
-            Accounts.Loaded loadedAccounts,
-            Credentials credentials,
+            AuthStore.Loaded loadedAccounts,
+            CredentialProviders credentialProviders,
             V2Store legacy,
             Members members,
             Quota quota,
-            Room room,
+            ResponseMemoryBudget budget,
             ClusterVersion release,
-            Feed watchers) {
+            ChangeListener watchers) {
         this.backend = backend;
         this.store = store;
-        this.leases = leases;
+        this.lessor = lessor;
         this.alarms = alarms;
-        this.accounts = Accounts.restore(loadedAccounts, this::store, credentials.sessions());
-        this.authRequests = new AuthRequests(accounts, credentials.hashing());
+        this.authStore = AuthStore.restore(loadedAccounts, this::store, credentialProviders.sessions());
+        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing());
         this.legacy = legacy;
         this.members = members;
-        this.memberEntries = new MemberEntries(members, legacy, backend, release);
+        this.membershipApplier = new MembershipApplier(members, legacy, backend, release);
         this.quota = quota;
-        this.room = room;
-        this.transactions = new Transactions(leases, room);
+        this.budget = budget;
+        this.txnApplier = new TxnApplier(lessor, budget);
         this.release = release;
         this.watchers = watchers;
         this.contained = backend.consistentIndex();
@@ -121,8 +121,8 @@ public final class StateMachine {
             long minLeaseTtlSeconds,
             long quotaBytes,
             ClusterVersion release,
-            Credentials credentials,
-            Feed watchers)
+            CredentialProviders credentialProviders,
+            ChangeListener watchers)
             throws IOException {
         return open(
                 backend,
@@ -131,7 +131,7 @@ public final class StateMachine {
                 minLeaseTtlSeconds,
                 quotaBytes,
                 release,
-                credentials,
+                credentialProviders,
                 StateLimits.DEFAULTS,
                 watchers);
     }
@@ -140,7 +140,7 @@ public final class StateMachine {
     ///
     /// @param members  loaded from `legacy`
     /// @param release     of this program: a cluster that has gone beyond it is refused
-    /// @param credentials for passwords and tokens
+    /// @param credentialProviders for passwords and tokens
     /// @param watchers    told of every change, on the applier; must not block
     public static Opened open(
             Backend backend,
@@ -149,36 +149,36 @@ public final class StateMachine {
             long minLeaseTtlSeconds,
             long quotaBytes,
             ClusterVersion release,
-            Credentials credentials,
+            CredentialProviders credentialProviders,
             StateLimits limits,
-            Feed watchers)
+            ChangeListener watchers)
             throws IOException {
-        var leases = new Leases(minLeaseTtlSeconds, limits.leases());
+        var lessor = new Lessor(minLeaseTtlSeconds, limits.leases());
         var rows = new ArrayList<LeaseRow>();
         backend.forEach(Bucket.LEASE, (key, value) -> rows.add(new LeaseRow(key, value)));
         var restored = Store.restore(backend, limits.store());
         var raised = new ArrayList<byte[]>();
         backend.forEach(Bucket.ALARM, (key, _) -> raised.add(key));
         Alarms alarms;
-        Accounts.Loaded accounts;
+        AuthStore.Loaded accounts;
         try {
-            leases.restore(rows, restored.leases());
+            lessor.restore(rows, restored.leases());
             alarms = Alarms.restore(raised);
-            accounts = Accounts.read(AuthRows.of(backend));
+            accounts = AuthStore.read(AuthRows.of(backend));
         } catch (InvalidProtocolBufferException damaged) {
             throw ReceivedState.unreadable(backend.path(), damaged);
         }
         var machine = new StateMachine(
                 backend,
                 restored.store(),
-                leases,
+                lessor,
                 alarms,
                 accounts,
-                credentials,
+                credentialProviders,
                 legacy,
                 members,
                 new Quota(quotaBytes, backend::size),
-                Room.ofHeap(ANSWERS_HEAP_SHARE, limits.freeAnswerBytes()),
+                ResponseMemoryBudget.ofHeap(ANSWERS_HEAP_SHARE, limits.freeAnswerBytes()),
                 release,
                 watchers);
         return new Opened(machine, restored.unfinished());
@@ -193,20 +193,20 @@ public final class StateMachine {
     }
 
     /// For answers that are made as a whole.
-    public Room room() {
-        return room;
+    public ResponseMemoryBudget room() {
+        return budget;
     }
 
-    public Leases leases() {
-        return leases;
+    public Lessor leases() {
+        return lessor;
     }
 
     public Alarms alarms() {
         return alarms;
     }
 
-    public Accounts accounts() {
-        return accounts;
+    public AuthStore accounts() {
+        return authStore;
     }
 
     public Members members() {
@@ -229,14 +229,15 @@ public final class StateMachine {
 
     /// Answers a range from the newest moment, as a whole.
     ///
-    /// @param share for the key-values of the answer
-    public Outcome<Ranges.Ranged> read(RangeRequest request, Room.Share share) throws IOException {
-        return store.read(view -> Ranges.range(view::range, request, share.again()));
+    /// @param reservation for the key-values of the answer
+    public Outcome<RangeExecutor.Ranged> read(RangeRequest request, ResponseMemoryBudget.Reservation reservation)
+            throws IOException {
+        return store.read(view -> RangeExecutor.range(view::range, request, reservation.again()));
     }
 
     /// Reads a transaction of ranges alone, from the newest moment.
     public Outcome<TxnResponse> read(TxnRequest request) throws IOException {
-        return store.read(view -> transactions.read(view, request));
+        return store.read(view -> txnApplier.read(view, request));
     }
 
     /// Why a transaction that changes keys would be refused for its ranges, were it applied now; null where nothing
@@ -244,7 +245,7 @@ public final class StateMachine {
     public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
         while (true) {
             var now = store.view();
-            var refusal = transactions.refusesRanges(now, request);
+            var refusal = txnApplier.refusesRanges(now, request);
             if (!now.isOvertaken()) {
                 return refusal;
             }
@@ -265,10 +266,10 @@ public final class StateMachine {
         var unfinished = new @Nullable Compaction[1];
         backend.replaceBy(database, () -> {
             // Rights first: readers look at them again when they have read, so nobody gets new keys under old ones.
-            accounts.replaceBy(received.accounts());
+            authStore.replaceBy(received.accounts());
             unfinished[0] = store.replaceBy(received.contents());
         });
-        leases.restore(received.leases(), received.contents().leases());
+        lessor.restore(received.leases(), received.contents().leases());
         alarms.replaceBy(received.alarms());
         contained = backend.consistentIndex();
         try {
@@ -292,22 +293,22 @@ public final class StateMachine {
     /// @throws IOException           when the disk fails, or the entry can't be read, or asks for what this
     ///                               version does not implement: a member that goes on would drift away from
     ///                               the others
-    public Applied apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
+    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         var applied = switch (entry.type()) {
             case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
-            case CONF_CHANGE -> memberEntries.change(entry);
-            case CONF_CHANGE_V2 -> memberEntries.changeSeveral(entry);
+            case CONF_CHANGE -> membershipApplier.change(entry);
+            case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
         };
         backend.consistentIndex(Math.max(entry.index(), contained));
         return applied;
     }
 
-    private Applied applyNormal(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
+    private ApplyResult applyNormal(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         return switch (EntryPayload.decode(entry.data())) {
-            case EntryPayload.Empty() -> new Applied.NewTerm(entry.term());
-            case EntryPayload.V2(var request) -> memberEntries.legacy(request, nowUnixNanos);
+            case EntryPayload.Empty() -> new ApplyResult.NewTerm(entry.term());
+            case EntryPayload.V2(var request) -> membershipApplier.legacy(request, nowUnixNanos);
             case EntryPayload.V3 request ->
-                entry.index() <= contained ? new Applied.Nothing() : applyRequest(request, entry, nowNanos);
+                entry.index() <= contained ? new ApplyResult.Nothing() : applyRequest(request, entry, nowNanos);
         };
     }
 
@@ -322,7 +323,7 @@ public final class StateMachine {
         }
     }
 
-    private void store(Accounts.Table table, byte[] key, byte @Nullable [] value) {
+    private void store(AuthStore.Table table, byte[] key, byte @Nullable [] value) {
         var bucket = switch (table) {
             case SETTINGS -> Bucket.AUTH;
             case USERS -> Bucket.AUTH_USERS;
@@ -331,31 +332,31 @@ public final class StateMachine {
         backend.write(bucket, key, value);
     }
 
-    private Applied applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
+    private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
         var refusal = refusalByAlarm(request);
         if (refusal == null) {
             refusal = refusalByRights(request);
         }
         if (refusal != null) {
-            return new Applied.Request(payload.id(), new Outcome.Refused<>(refusal), false);
+            return new ApplyResult.Request(payload.id(), new Outcome.Refused<>(refusal), false);
         }
-        var account = authRequests.apply(request, entry.index());
+        var account = authApplier.apply(request, entry.index());
         if (account != null) {
-            return new Applied.Account(payload.id(), account, request);
+            return new ApplyResult.Account(payload.id(), account, request);
         }
         if (request.hasCompaction()) {
             return compact(payload.id(), request.getCompaction());
         }
         if (request.hasLeaseRevoke()) {
             long lease = request.getLeaseRevoke().getID();
-            return new Applied.Revoked(payload.id(), revoke(lease), lease);
+            return new ApplyResult.Revoked(payload.id(), revoke(lease), lease);
         }
         // etcd applies what it has no room for and answers that there was none: all members must do the same.
         boolean overQuota = !quota.allows(request);
         Outcome<? extends Message> outcome = change(request, entry, nowNanos);
         boolean exceeded = overQuota && isCarriedOut(outcome);
-        return new Applied.Request(
+        return new ApplyResult.Request(
                 payload.id(), exceeded ? new Outcome.Refused<>(Refusal.NO_SPACE) : outcome, exceeded);
     }
 
@@ -381,9 +382,9 @@ public final class StateMachine {
     }
 
     private @Nullable Refusal refusalByRights(InternalRaftRequest request) {
-        var rights = accounts.now();
-        return rights.enabled()
-                ? Authorization.log(rights, Identity.of(request.getHeader()), judgedKeys())
+        var authSnapshot = authStore.now();
+        return authSnapshot.enabled()
+                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), judgedKeys())
                         .request(request)
                 : null;
     }
@@ -393,20 +394,20 @@ public final class StateMachine {
     private Authorization.LeasedKeys judgedKeys() {
         var version = members.now().version();
         boolean with32 = version != null && version.withoutPatch().equals(RELEASE_3_2);
-        return with32 ? (_, _) -> null : leases::nextKey;
+        return with32 ? (_, _) -> null : lessor::nextKey;
     }
 
     private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)
             throws IOException {
         if (request.hasPut()) {
-            return inTransaction(txn -> transactions.put(txn, request.getPut()));
+            return inTransaction(txn -> txnApplier.put(txn, request.getPut()));
         }
         if (request.hasTxn()) {
             View before = store.view();
-            return inTransaction(txn -> transactions.txn(txn, before, request.getTxn()));
+            return inTransaction(txn -> txnApplier.txn(txn, before, request.getTxn()));
         }
         if (request.hasDeleteRange()) {
-            return inTransaction(txn -> transactions.delete(txn, request.getDeleteRange()));
+            return inTransaction(txn -> txnApplier.delete(txn, request.getDeleteRange()));
         }
         if (request.hasLeaseGrant()) {
             return grant(request.getLeaseGrant(), nowNanos);
@@ -444,22 +445,22 @@ public final class StateMachine {
         }
     }
 
-    private Applied compact(long id, CompactionRequest request) {
+    private ApplyResult compact(long id, CompactionRequest request) {
         return switch (store.compact(request.getRevision())) {
-            case Outcome.Refused<Compaction>(var why) -> new Applied.Request(id, new Outcome.Refused<>(why), false);
+            case Outcome.Refused<Compaction>(var why) -> new ApplyResult.Request(id, new Outcome.Refused<>(why), false);
             case Outcome.Done<Compaction>(var physicalHalf) -> {
                 var response = CompactionResponse.newBuilder()
-                        .setHeader(Transactions.header(store.view().revision()));
-                yield new Applied.Compacting(
+                        .setHeader(TxnApplier.header(store.view().revision()));
+                yield new ApplyResult.Compacting(
                         id, new Outcome.Done<>(response.build()), physicalHalf, request.getPhysical());
             }
         };
     }
 
     private Outcome<LeaseGrantResponse> grant(LeaseGrantRequest request, long nowNanos) {
-        return switch (leases.grant(request.getID(), request.getTTL(), nowNanos)) {
-            case Grant.Refused(var why) -> new Outcome.Refused<>(why);
-            case Grant.Granted(long id, long ttlSeconds, var row) -> {
+        return switch (lessor.grant(request.getID(), request.getTTL(), nowNanos)) {
+            case GrantResult.Refused(var why) -> new Outcome.Refused<>(why);
+            case GrantResult.Granted(long id, long ttlSeconds, var row) -> {
                 backend.put(Bucket.LEASE, row.key(), row.value());
                 yield new Outcome.Done<>(LeaseGrantResponse.newBuilder()
                         .setID(id)
@@ -470,7 +471,7 @@ public final class StateMachine {
     }
 
     private Outcome<LeaseRevokeResponse> revoke(long id) {
-        var keys = leases.revoke(id);
+        var keys = lessor.revoke(id);
         if (keys == null) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
@@ -479,7 +480,7 @@ public final class StateMachine {
             txn.deleteRange(key, NO_END);
         }
         publish(txn.end());
-        backend.delete(Bucket.LEASE, leases.forget(id));
+        backend.delete(Bucket.LEASE, lessor.forget(id));
         return new Outcome.Done<>(LeaseRevokeResponse.getDefaultInstance());
     }
 

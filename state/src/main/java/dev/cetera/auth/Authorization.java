@@ -37,13 +37,13 @@ public final class Authorization {
     private static final byte[] NO_END = {};
     private static final byte[] FIRST = {};
 
-    private final Rights rights;
-    private final Identity who;
+    private final AuthSnapshot authSnapshot;
+    private final AuthInfo who;
     private final LeasedKeys leases;
     private final Measure measure;
 
-    private Authorization(Rights rights, Identity who, LeasedKeys leases, Measure measure) {
-        this.rights = rights;
+    private Authorization(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, Measure measure) {
+        this.authSnapshot = authSnapshot;
         this.who = who;
         this.leases = leases;
         this.measure = measure;
@@ -52,15 +52,15 @@ public final class Authorization {
     /// The measure of a member that decides for itself.
     ///
     /// @param leases what is attached to them
-    public static Authorization door(Rights rights, Identity who, LeasedKeys leases) {
-        return new Authorization(rights, who, leases, Measure.DOOR);
+    public static Authorization door(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases) {
+        return new Authorization(authSnapshot, who, leases, Measure.DOOR);
     }
 
     /// The measure of an entry of the log.
     ///
     /// @param leases as for [#door]
-    public static Authorization log(Rights rights, Identity who, LeasedKeys leases) {
-        return new Authorization(rights, who, leases, Measure.LOG);
+    public static Authorization log(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases) {
+        return new Authorization(authSnapshot, who, leases, Measure.LOG);
     }
 
     // ---- entries ----
@@ -86,7 +86,7 @@ public final class Authorization {
     /// Whether a request of the log may be applied; also whether one may be proposed that asks for nothing
     /// beyond its own fields.
     public @Nullable Refusal request(InternalRaftRequestOrBuilder request) {
-        if (!rights.enabled()) {
+        if (!authSnapshot.enabled()) {
             return null;
         }
         if (request.hasPut()) {
@@ -110,10 +110,11 @@ public final class Authorization {
             return unlessOwn(request.getAuthUserGet().getName().equals(who.user()));
         }
         if (request.hasAuthRoleGet()) {
-            return unlessOwn(rights.hasRole(who.user(), request.getAuthRoleGet().getRole()));
+            return unlessOwn(
+                    authSnapshot.hasRole(who.user(), request.getAuthRoleGet().getRole()));
         }
         if (isAdministration(request)) {
-            return rights.isRoot(who);
+            return authSnapshot.isRoot(who);
         }
         return measure == Measure.DOOR ? demandedHere(request) : null;
     }
@@ -121,16 +122,16 @@ public final class Authorization {
     /// What etcd 3.3 lets anybody do, and its later releases don't.
     private @Nullable Refusal demandedHere(InternalRaftRequestOrBuilder request) {
         if (request.hasCompaction()) {
-            return rights.isRoot(who);
+            return authSnapshot.isRoot(who);
         }
         if (request.hasAlarm()) {
-            return request.getAlarm().getAction() == AlarmAction.GET ? somebody() : rights.isRoot(who);
+            return request.getAlarm().getAction() == AlarmAction.GET ? somebody() : authSnapshot.isRoot(who);
         }
         return request.hasLeaseGrant() ? somebody() : null;
     }
 
     private @Nullable Refusal unlessOwn(boolean own) {
-        var refusal = rights.isRoot(who);
+        var refusal = authSnapshot.isRoot(who);
         return refusal != null && own ? null : refusal;
     }
 
@@ -181,7 +182,7 @@ public final class Authorization {
 
     /// Whether such a request may be carried out.
     public @Nullable Refusal txn(TxnRequest txn) {
-        if (!rights.enabled()) {
+        if (!authSnapshot.enabled()) {
             return null;
         }
         for (var compare : txn.getCompareList()) {
@@ -215,7 +216,7 @@ public final class Authorization {
 
     /// Whoever watches keys reads them.
     public @Nullable Refusal watch(byte[] key, byte[] end) {
-        return rights.mayRead(who, key, end);
+        return authSnapshot.mayRead(who, key, end);
     }
 
     // ---- leases ----
@@ -233,9 +234,9 @@ public final class Authorization {
     /// Whether these keys, which hang on leases, may be shown.
     public @Nullable Refusal leasedKeys(Iterable<byte[]> keys) {
         var refusal = somebody();
-        if (refusal == null && rights.enabled()) {
+        if (refusal == null && authSnapshot.enabled()) {
             for (var key : keys) {
-                refusal = rights.mayRead(who, key, NO_END);
+                refusal = authSnapshot.mayRead(who, key, NO_END);
                 if (refusal != null) {
                     return refusal;
                 }
@@ -247,16 +248,16 @@ public final class Authorization {
     /// Whoever revokes a lease, or hangs a key on it, has all its keys in hand. There may be many, and each put of one
     /// asks: so it is not each key that is looked at, but each range that was granted.
     public @Nullable Refusal lease(long id) {
-        if (!rights.enabled()) {
+        if (!authSnapshot.enabled()) {
             return null;
         }
         var key = leases.next(id, FIRST);
         while (key != null) {
-            var refusal = rights.mayWrite(who, key, NO_END);
+            var refusal = authSnapshot.mayWrite(who, key, NO_END);
             if (refusal != null) {
                 return refusal;
             }
-            var end = rights.writableUntil(who, key);
+            var end = authSnapshot.writableUntil(who, key);
             key = end == null ? null : leases.next(id, end);
         }
         return null;
@@ -266,19 +267,19 @@ public final class Authorization {
 
     /// What only a user with the root role may do.
     public @Nullable Refusal root() {
-        return rights.isRoot(who);
+        return authSnapshot.isRoot(who);
     }
 
     /// What any user may do, but not nobody.
     public @Nullable Refusal somebody() {
-        return rights.isSomebody(who);
+        return authSnapshot.isSomebody(who);
     }
 
     private @Nullable Refusal read(ByteString key, ByteString end) {
-        return rights.enabled() ? rights.mayRead(who, key.toByteArray(), end.toByteArray()) : null;
+        return authSnapshot.enabled() ? authSnapshot.mayRead(who, key.toByteArray(), end.toByteArray()) : null;
     }
 
     private @Nullable Refusal write(ByteString key, ByteString end) {
-        return rights.enabled() ? rights.mayWrite(who, key.toByteArray(), end.toByteArray()) : null;
+        return authSnapshot.enabled() ? authSnapshot.mayWrite(who, key.toByteArray(), end.toByteArray()) : null;
     }
 }

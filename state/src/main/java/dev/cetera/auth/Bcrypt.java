@@ -8,7 +8,7 @@ import java.util.HexFormat;
 
 /// bcrypt as Go's library does it: version 2a, and what a password has beyond 72 bytes is not looked at.
 /// Shared.
-public final class Bcrypt implements Hashing {
+public final class Bcrypt implements PasswordHasher {
     /// etcd's.
     public static final int COST = 10;
 

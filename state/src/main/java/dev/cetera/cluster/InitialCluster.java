@@ -118,7 +118,7 @@ public final class InitialCluster {
     ///
     /// @param token `--initial-cluster-token`, or the whole discovery URL
     /// @throws BadClusterException if two would have the same id, or one none
-    public Founding found(String token) throws BadClusterException {
+    public Resolved found(String token) throws BadClusterException {
         var members = new TreeMap<Long, Member>(Long::compareUnsigned);
         for (var entry : urlsByName.entrySet()) {
             var id = MemberId.founding(entry.getValue(), token);
@@ -130,7 +130,7 @@ public final class InitialCluster {
                 throw new BadClusterException("member exists with identical ID " + MemberId.text(id));
             }
         }
-        return new Founding(MemberId.cluster(members.keySet()), List.copyOf(members.values()));
+        return new Resolved(MemberId.cluster(members.keySet()), List.copyOf(members.values()));
     }
 
     /// Of one name, sorted; empty if the name isn't in it.
@@ -155,8 +155,8 @@ public final class InitialCluster {
     /// The founding set, equal on all founders.
     ///
     /// @param members by ascending unsigned id
-    public record Founding(long clusterId, List<Member> members) {
-        public Founding {
+    public record Resolved(long clusterId, List<Member> members) {
+        public Resolved {
             members = List.copyOf(members);
         }
 

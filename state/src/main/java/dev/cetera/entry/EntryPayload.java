@@ -31,11 +31,11 @@ public sealed interface EntryPayload {
         if (data.length == 0) {
             return new Empty();
         }
-        if (StrictWire.V3.accepts(data)) {
+        if (WireValidator.V3.accepts(data)) {
             var request = parse(data);
             return request.hasV2() ? new V2(request.getV2()) : new V3(request);
         }
-        if (StrictWire.V2.accepts(data)) {
+        if (WireValidator.V2.accepts(data)) {
             return new V2(Request.parseFrom(data));
         }
         throw new InvalidProtocolBufferException("an entry holds neither a v3 nor a v2 request");
@@ -56,7 +56,7 @@ public sealed interface EntryPayload {
     private static CodedInputStream limited(byte[] data) {
         var in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
         in.enableAliasing(true);
-        in.setRecursionLimit(StrictWire.MAX_DEPTH);
+        in.setRecursionLimit(WireValidator.MAX_DEPTH);
         return in;
     }
 }

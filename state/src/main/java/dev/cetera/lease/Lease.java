@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One lease. Guarded by the lock of the [Leases] it belongs to.
+/// One lease. Guarded by the lock of the [Lessor] it belongs to.
 final class Lease {
     /// Deadline of a lease that nobody counts down here.
     static final long FOREVER = Long.MAX_VALUE;
@@ -26,7 +26,7 @@ final class Lease {
     /// Its revocation is on its way.
     boolean ended;
 
-    /// Position in [Deadlines], which alone writes it.
+    /// Position in [LeaseExpiryHeap], which alone writes it.
     int slot = NOT_QUEUED;
 
     /// Null instead of empty: most leases of a big cluster hold few keys, many none.

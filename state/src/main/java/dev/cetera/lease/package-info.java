@@ -1,4 +1,4 @@
-/// Leases: promises that keys live only as long as somebody keeps asking for them. Begin at [Leases]. It maps
+/// Leases: promises that keys live only as long as somebody keeps asking for them. Begin at [Lessor]. It maps
 /// leases to keys and knows no store: to revoke a lease, `apply` asks here for its keys, deletes them there,
 /// deletes the lease's row in bucket `lease`, then has the lease forgotten.
 ///

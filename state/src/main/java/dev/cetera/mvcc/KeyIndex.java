@@ -17,7 +17,7 @@ final class KeyIndex {
     private final int sparse;
 
     private long edition;
-    private Node top = new Leaf(0, SortedKeys.NONE, new Version[0], 0);
+    private Node top = new Leaf(0, SortedKeys.NONE, new KeyVersion[0], 0);
 
     /// The upper half of the node that the last step of [#compute] split, with the least key that may be in
     /// it.
@@ -38,7 +38,7 @@ final class KeyIndex {
     }
 
     @Nullable
-    Version get(byte[] key) {
+    KeyVersion get(byte[] key) {
         return find(top, key);
     }
 
@@ -47,13 +47,13 @@ final class KeyIndex {
         return new Root(top);
     }
 
-    void put(byte[] key, Version version) {
+    void put(byte[] key, KeyVersion version) {
         compute(key, _ -> version);
     }
 
     /// Sets the history of a key to what `change` makes of the old one, null if there is none. A null result,
     /// or the same, changes nothing.
-    void compute(byte[] key, UnaryOperator<@Nullable Version> change) {
+    void compute(byte[] key, UnaryOperator<@Nullable KeyVersion> change) {
         top = compute(top, key, change, true);
         if (upper != null) {
             var children = new Node[] {top, upper};
@@ -68,11 +68,11 @@ final class KeyIndex {
         while (top instanceof Branch branch && branch.children.length <= 1) {
             top = branch.children.length == 1
                     ? branch.children[0]
-                    : new Leaf(edition, SortedKeys.NONE, new Version[0], 0);
+                    : new Leaf(edition, SortedKeys.NONE, new KeyVersion[0], 0);
         }
     }
 
-    private Node compute(Node node, byte[] key, UnaryOperator<@Nullable Version> change, boolean last) {
+    private Node compute(Node node, byte[] key, UnaryOperator<@Nullable KeyVersion> change, boolean last) {
         return switch (node) {
             case Leaf leaf -> computeIn(leaf, key, change, last);
             case Branch branch -> {
@@ -94,7 +94,7 @@ final class KeyIndex {
         };
     }
 
-    private Leaf computeIn(Leaf leaf, byte[] key, UnaryOperator<@Nullable Version> change, boolean last) {
+    private Leaf computeIn(Leaf leaf, byte[] key, UnaryOperator<@Nullable KeyVersion> change, boolean last) {
         var i = leaf.keys.search(key);
         var before = i < 0 ? null : leaf.versions[i];
         var after = change.apply(before);
@@ -207,7 +207,7 @@ final class KeyIndex {
                 : new Branch(edition, branch.from, branch.children.clone(), branch.live);
     }
 
-    private static @Nullable Version find(Node top, byte[] key) {
+    private static @Nullable KeyVersion find(Node top, byte[] key) {
         var node = top;
         while (node instanceof Branch branch) {
             node = branch.children[branch.childFor(key)];
@@ -217,7 +217,7 @@ final class KeyIndex {
         return i < 0 ? null : leaf.versions[i];
     }
 
-    private static int alive(@Nullable Version version) {
+    private static int alive(@Nullable KeyVersion version) {
         return version == null || version.isTombstone() ? 0 : 1;
     }
 
@@ -247,7 +247,7 @@ final class KeyIndex {
     /// Sees keys in order; false ends the walk.
     @FunctionalInterface
     interface Visitor {
-        boolean visit(byte[] key, Version newest);
+        boolean visit(byte[] key, KeyVersion newest);
     }
 
     /// The index at one moment. Immutable.
@@ -259,7 +259,7 @@ final class KeyIndex {
         }
 
         @Nullable
-        Version get(byte[] key) {
+        KeyVersion get(byte[] key) {
             return find(top, key);
         }
 
@@ -345,9 +345,9 @@ final class KeyIndex {
 
     private static final class Leaf extends Node {
         SortedKeys keys;
-        Version[] versions;
+        KeyVersion[] versions;
 
-        Leaf(long edition, SortedKeys keys, Version[] versions, int live) {
+        Leaf(long edition, SortedKeys keys, KeyVersion[] versions, int live) {
             super(edition, live);
             this.keys = keys;
             this.versions = versions;

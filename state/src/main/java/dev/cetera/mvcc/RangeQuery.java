@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /// @param end empty for the one key, a single zero byte for all keys from `key` on, else the first key beyond
 /// @param revision 0 or less for the newest
 /// @param limit most key-values to return; 0 or less for all
-public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Want want) {
+public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Projection want) {
     /// What to return beside the number of keys.
-    public enum Want {
+    public enum Projection {
         KEY_VALUES,
         /// Key-values with revisions and version alone, which memory always has.
         NUMBERS,
@@ -20,11 +20,11 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Want
     private static final byte[] NONE = {};
 
     public static RangeQuery one(byte[] key) {
-        return new RangeQuery(key, NONE, 0, 0, Want.KEY_VALUES);
+        return new RangeQuery(key, NONE, 0, 0, Projection.KEY_VALUES);
     }
 
     public static RangeQuery between(byte[] key, byte[] end) {
-        return new RangeQuery(key, end, 0, 0, Want.KEY_VALUES);
+        return new RangeQuery(key, end, 0, 0, Projection.KEY_VALUES);
     }
 
     public RangeQuery at(long newRevision) {
@@ -36,11 +36,11 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Want
     }
 
     public RangeQuery numbersOnly() {
-        return new RangeQuery(key, end, revision, limit, Want.NUMBERS);
+        return new RangeQuery(key, end, revision, limit, Projection.NUMBERS);
     }
 
     public RangeQuery countOnly() {
-        return new RangeQuery(key, end, revision, limit, Want.COUNT);
+        return new RangeQuery(key, end, revision, limit, Projection.COUNT);
     }
 
     boolean isOneKey() {
@@ -60,6 +60,6 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Want
     }
 
     long mostKeyValues() {
-        return want == Want.COUNT ? 0 : limit <= 0 ? Long.MAX_VALUE : limit;
+        return want == Projection.COUNT ? 0 : limit <= 0 ? Long.MAX_VALUE : limit;
     }
 }

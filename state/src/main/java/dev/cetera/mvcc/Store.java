@@ -33,7 +33,7 @@ public final class Store {
     // ---- applier only ----
     private KeyIndex index;
     private Tail tail = new Tail();
-    private Tidying tidying;
+    private IndexCompaction indexCompaction;
 
     private volatile View view;
 
@@ -42,7 +42,7 @@ public final class Store {
         this.backend = backend;
         this.limits = limits;
         this.index = index;
-        tidying = new Tidying(index);
+        indexCompaction = new IndexCompaction(index);
         view = new View(this, index.root(), tail.slice(), revision, compactRevision);
     }
 
@@ -53,17 +53,18 @@ public final class Store {
 
     /// The store that the file holds. For an empty one: revision 1, nothing compacted.
     public static Restored restore(Backend backend, StoreLimits limits) throws IOException {
-        Contents contents;
+        LoadedIndex loadedIndex;
         try (var file = backend.snapshot()) {
-            contents = Contents.of(file, backend.path(), limits);
+            loadedIndex = LoadedIndex.of(file, backend.path(), limits);
         }
-        var store = new Store(backend, limits, contents.index(), contents.revision(), contents.finishedCompaction());
-        return new Restored(store, contents.leases(), store.unfinished(contents));
+        var store = new Store(
+                backend, limits, loadedIndex.index(), loadedIndex.revision(), loadedIndex.finishedCompaction());
+        return new Restored(store, loadedIndex.leases(), store.unfinished(loadedIndex));
     }
 
-    private @Nullable Compaction unfinished(Contents contents) {
-        return contents.scheduledCompaction() > contents.finishedCompaction()
-                ? accept(contents.scheduledCompaction())
+    private @Nullable Compaction unfinished(LoadedIndex loadedIndex) {
+        return loadedIndex.scheduledCompaction() > loadedIndex.finishedCompaction()
+                ? accept(loadedIndex.scheduledCompaction())
                 : null;
     }
 
@@ -92,20 +93,20 @@ public final class Store {
     /// [Backend#replaceBy]). Views taken before notice it when they want to read that file.
     ///
     /// @return a compaction that is to be driven on
-    public @Nullable Compaction replaceBy(Contents contents) {
-        index = contents.index();
+    public @Nullable Compaction replaceBy(LoadedIndex loadedIndex) {
+        index = loadedIndex.index();
         tail = new Tail();
-        tidying = new Tidying(index);
+        indexCompaction = new IndexCompaction(index);
         // What a compaction has begun to take away may be missing already: nobody may see the index without that mark.
-        var compacted = Math.max(contents.finishedCompaction(), contents.scheduledCompaction());
-        view = new View(this, index.root(), tail.slice(), contents.revision(), compacted);
-        return unfinished(contents);
+        var compacted = Math.max(loadedIndex.finishedCompaction(), loadedIndex.scheduledCompaction());
+        view = new View(this, index.root(), tail.slice(), loadedIndex.revision(), compacted);
+        return unfinished(loadedIndex);
     }
 
     Compaction accept(long revision) {
         var root = index.root();
         view = new View(this, root, tail.slice(), view.revision(), revision);
-        tidying.begin(revision);
+        indexCompaction.begin(revision);
         return new Compaction(backend, limits, revision, root);
     }
 
@@ -115,11 +116,11 @@ public final class Store {
     /// @return true while there is more to do
     public boolean tidy(int keys) {
         var changed = tail.trim(backend.committedRevision());
-        changed |= tidying.step(keys);
+        changed |= indexCompaction.step(keys);
         if (changed) {
             publish(view.revision());
         }
-        return !tidying.isDone();
+        return !indexCompaction.isDone();
     }
 
     /// The store as this transaction sees it; valid until its next change.
@@ -133,7 +134,7 @@ public final class Store {
 
     /// @param stored what the file will hold
     /// @param told what a watcher will see; the same bytes unless it is a tombstone
-    void add(byte[] key, Version version, KeyValue stored, KeyValue told) {
+    void add(byte[] key, KeyVersion version, KeyValue stored, KeyValue told) {
         var revisionKey = version.isTombstone()
                 ? Revision.tombstoneKey(version.main, version.sub())
                 : Revision.putKey(version.main, version.sub());
@@ -145,7 +146,7 @@ public final class Store {
     void end(long revision) {
         if (revision != view.revision()) {
             tail.trim(backend.committedRevision());
-            tidying.step(limits.tidiedPerChange());
+            indexCompaction.step(limits.tidiedPerChange());
             publish(revision);
         }
     }
@@ -185,16 +186,16 @@ public final class Store {
     ///
     /// @param <T> what it comes to
     @FunctionalInterface
-    public interface Reading<T> {
+    public interface Reader<T> {
         Outcome<T> from(View view) throws IOException;
     }
 
     /// Reads from the newest view, and once more from a newer one if a compaction or other contents came in
     /// between and have taken away what the view showed.
-    public <T> Outcome<T> read(Reading<T> reading) throws IOException {
+    public <T> Outcome<T> read(Reader<T> reader) throws IOException {
         while (true) {
             var now = view;
-            var answer = reading.from(now);
+            var answer = reader.from(now);
             boolean compacted = answer instanceof Outcome.Refused<T>(var why) && why == Refusal.COMPACTED;
             if (!compacted || !now.isOvertaken()) {
                 return answer;
@@ -210,8 +211,8 @@ public final class Store {
     /// A range to be read piece by piece, which the caller closes; else as [#range].
     ///
     /// @param keep bytes up to which it is read as a whole, at once
-    public Outcome<Listing> list(RangeQuery query, Listing.Shape shape, long keep) throws IOException {
-        return read(now -> Listing.of(this, now, query, shape, keep));
+    public Outcome<RangeCursor> list(RangeQuery query, RangeCursor.Shape shape, long keep) throws IOException {
+        return read(now -> RangeCursor.of(this, now, query, shape, keep));
     }
 
     /// The changes from a revision on, up to `maxRevisions` revisions or about `maxBytes` bytes of key-values,
@@ -233,15 +234,15 @@ public final class Store {
         if (fromRevision < now.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var stretch = new Stretch(now.revision(), maxRevisions, maxBytes);
+        var historyBuilder = new HistoryBuilder(now.revision(), maxRevisions, maxBytes);
         try (var log = new RevisionLog(now, this, fromRevision)) {
             // A compaction that was accepted since may have removed some of it before the log was opened.
             if (fromRevision < view.compactRevision()) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            while (log.isOf(now) && log.next() && stretch.add(log)) {}
+            while (log.isOf(now) && log.next() && historyBuilder.add(log)) {}
         }
-        return new Outcome.Done<>(stretch.history());
+        return new Outcome.Done<>(historyBuilder.history());
     }
 
     /// The hash over all changes up to a revision.

@@ -4,7 +4,7 @@ package dev.cetera.mvcc;
 ///
 /// @param fanout             most keys of a leaf of the index, and most children of a branch; 6 at least, or sparse
 ///                            neighbours would never be joined
-/// @param lookAhead          versions that a [Listing] looks up in the index at a time
+/// @param lookAhead          versions that a [RangeCursor] looks up in the index at a time
 /// @param tidiedPerChange    keys that a changing transaction looks at on behalf of an accepted compaction
 /// @param compactedRevisions that a [Compaction] looks at in one step: a few milliseconds, one bolt transaction
 /// @param compactedBytes     of records, likewise: a transaction keeps the leaves that it changes in memory, values

@@ -76,16 +76,16 @@ public final class View {
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
         var kvs = new ArrayList<KeyValue>();
         return switch (range(query, kvs::add)) {
-            case Outcome.Refused<Extent>(var why) -> new Outcome.Refused<>(why);
-            case Outcome.Done<Extent>(var extent) ->
-                new Outcome.Done<>(new RangeResult(kvs, extent.count(), extent.revision()));
+            case Outcome.Refused<RangeSummary>(var why) -> new Outcome.Refused<>(why);
+            case Outcome.Done<RangeSummary>(var rangeSummary) ->
+                new Outcome.Done<>(new RangeResult(kvs, rangeSummary.count(), rangeSummary.revision()));
         };
     }
 
     /// As above, but the key-values are handed out one after the other, and kept by nobody else.
     ///
     /// @param taker says false when it wants no more; what it was given means nothing if the answer is a refusal
-    public Outcome<Extent> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
+    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
         var at = query.revision() <= 0 ? revision : query.revision();
         var refusal = refusal(at);
         if (refusal != null) {
@@ -94,7 +94,7 @@ public final class View {
         var first = query.key();
         var end = query.exclusiveEnd();
         var most = query.mostKeyValues();
-        var found = new ArrayList<Version>();
+        var found = new ArrayList<KeyVersion>();
         long count;
         if (query.isOneKey()) {
             var version = liveAt(root.get(first), at);
@@ -108,12 +108,12 @@ public final class View {
         } else {
             count = collect(first, end, at, most, found);
         }
-        if (query.want() == RangeQuery.Want.NUMBERS) {
+        if (query.want() == RangeQuery.Projection.NUMBERS) {
             showNumbers(found, taker);
         } else if (!fetch(found, at, taker)) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        return new Outcome.Done<>(new Extent(count, revision));
+        return new Outcome.Done<>(new RangeSummary(count, revision));
     }
 
     /// How many keys of a range there are. O(log n), and reads nothing from the file.
@@ -180,7 +180,7 @@ public final class View {
         return kv;
     }
 
-    static @Nullable Version liveAt(@Nullable Version newest, long at) {
+    static @Nullable KeyVersion liveAt(@Nullable KeyVersion newest, long at) {
         var version = newest == null ? null : newest.asOf(at);
         return version == null || version.isTombstone() ? null : version;
     }
@@ -217,13 +217,13 @@ public final class View {
 
     /// What is still in memory of a version, null when only the file has it.
     @Nullable
-    KeyValue inTail(Version version) {
+    KeyValue inTail(KeyVersion version) {
         return version.main >= tail.firstMain() ? tail.find(version.main, version.sub()) : null;
     }
 
     /// Gathers the first `most` versions that live at a revision; ends early at the newest one, where the
     /// count is known.
-    private long collect(byte[] first, byte @Nullable [] end, long at, long most, List<Version> into) {
+    private long collect(byte[] first, byte @Nullable [] end, long at, long most, List<KeyVersion> into) {
         var count = new long[1];
         if (at == revision && most == 0) {
             return 0;
@@ -241,7 +241,7 @@ public final class View {
         return count[0];
     }
 
-    private static void showNumbers(List<Version> versions, Predicate<KeyValue> taker) {
+    private static void showNumbers(List<KeyVersion> versions, Predicate<KeyValue> taker) {
         for (var version : versions) {
             var numbers = KeyValue.put(NONE, version.createRevision(), version.main, version.version(), NONE, 0);
             if (!taker.test(numbers)) {
@@ -250,13 +250,13 @@ public final class View {
         }
     }
 
-    private @Nullable KeyValue fetch(Version version, long at) throws IOException {
+    private @Nullable KeyValue fetch(KeyVersion version, long at) throws IOException {
         var kvs = new ArrayList<KeyValue>(1);
         return fetch(List.of(version), at, kvs::add) ? kvs.getFirst() : null;
     }
 
     /// Hands out the key-values of these versions. False when a compaction or another file came in between.
-    private boolean fetch(List<Version> versions, long at, Predicate<KeyValue> taker) throws IOException {
+    private boolean fetch(List<KeyVersion> versions, long at, Predicate<KeyValue> taker) throws IOException {
         Snapshot file = null;
         Cursor records = null;
         try {

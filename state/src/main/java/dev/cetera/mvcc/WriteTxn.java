@@ -37,7 +37,7 @@ public final class WriteTxn {
     }
 
     /// As [View#range(RangeQuery, Predicate)].
-    public Outcome<Extent> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
+    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
         return store.peek(revision()).range(query, taker);
     }
 
@@ -53,14 +53,15 @@ public final class WriteTxn {
         var createRevision = alive == null ? main : alive.createRevision();
         var version = alive == null ? 1 : alive.version() + 1;
         var kv = KeyValue.put(key, createRevision, main, version, value, lease);
-        store.add(key, Version.put(main, sub, createRevision, version, lease != 0, kv.encoded().length, old), kv, kv);
+        store.add(
+                key, KeyVersion.put(main, sub, createRevision, version, lease != 0, kv.encoded().length, old), kv, kv);
         events.add(new Event(Event.Type.PUT, kv));
         return old != null && old.isLeased();
     }
 
     /// Deletes the keys of a range, `end` as in [RangeQuery]; one tombstone for each, in key order.
-    public List<Deleted> deleteRange(byte[] key, byte[] end) {
-        record Found(byte[] key, Version newest) {}
+    public List<DeletedKey> deleteRange(byte[] key, byte[] end) {
+        record Found(byte[] key, KeyVersion newest) {}
         var found = new ArrayList<Found>();
         var view = store.peek(revision());
         view.walk(key, RangeQuery.exclusiveEnd(key, end), (each, newest) -> {
@@ -69,13 +70,16 @@ public final class WriteTxn {
             }
             return true;
         });
-        var deleted = new ArrayList<Deleted>(found.size());
+        var deleted = new ArrayList<DeletedKey>(found.size());
         for (var each : found) {
-            deleted.add(new Deleted(each.key, each.newest.isLeased()));
+            deleted.add(new DeletedKey(each.key, each.newest.isLeased()));
             var main = before + 1;
             var told = KeyValue.deleted(each.key, main);
             store.add(
-                    each.key, Version.tombstone(main, events.size(), each.newest), KeyValue.tombstone(each.key), told);
+                    each.key,
+                    KeyVersion.tombstone(main, events.size(), each.newest),
+                    KeyValue.tombstone(each.key),
+                    told);
             events.add(new Event(Event.Type.DELETE, told));
         }
         return deleted;

@@ -2,7 +2,7 @@ package dev.cetera.schema;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.disk.Disk;
 import java.io.Closeable;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The bolt file and everything applied but not yet committed to it.
 ///
-/// The applier changes memory only: [Pending] gathers what the next commit writes, and `overlay` shows what
+/// The applier changes memory only: [PendingChanges] gathers what the next commit writes, and `overlay` shows what
 /// the file does not have yet. A change leaves the overlay when it is committed, and readers look there before
 /// they open a snapshot; so they never miss it. ([Bucket#KEY] has no overlay: its reader is `mvcc`, with a
 /// tail of its own.)
@@ -38,7 +38,7 @@ public final class Backend implements Closeable {
     private final Disk disk;
     private final Path path;
     private final BoltOptions options;
-    private final Pending pending;
+    private final PendingChanges pending;
     private final Map<Bucket, NavigableMap<byte[], Change>> overlay = new EnumMap<>(Bucket.class);
     private final ReentrantLock writing = new ReentrantLock();
     private final ReentrantReadWriteLock exchange = new ReentrantReadWriteLock();
@@ -64,16 +64,16 @@ public final class Backend implements Closeable {
         var position = Position.of(bolt);
         committedIndex = position.index();
         committedRevision = position.revision();
-        pending = new Pending(committedIndex);
+        pending = new PendingChanges(committedIndex);
     }
 
     /// As [#open(Disk,Path,Shrinking)], with a file that never gets shorter by itself.
     public static Backend open(Disk disk, Path path) throws IOException {
-        return open(disk, path, Shrinking.NEVER);
+        return open(disk, path, ShrinkPolicy.NEVER);
     }
 
     /// Opens the file, made when absent, and makes the buckets that are missing.
-    public static Backend open(Disk disk, Path path, Shrinking shrinking) throws IOException {
+    public static Backend open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
         var options = BoltOptions.DEFAULTS.withShrinking(shrinking);
         var bolt = Bolt.open(disk, path, options);
         try {
@@ -105,7 +105,7 @@ public final class Backend implements Closeable {
     }
 
     /// When the file gives back what it does not use. One that is to replace it should do it likewise.
-    public Shrinking shrinking() {
+    public ShrinkPolicy shrinking() {
         return options.shrinking();
     }
 
@@ -227,7 +227,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    private static void write(WriteTx tx, Pending.Batch batch) throws IOException {
+    private static void write(WriteTx tx, PendingChanges.Batch batch) throws IOException {
         for (var bucket : Bucket.values()) {
             var writer = tx.createBucket(bucket.bytes());
             if (bucket == Bucket.KEY) {
@@ -250,7 +250,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    private void committed(Pending.Batch batch) {
+    private void committed(PendingChanges.Batch batch) {
         var revision = committedRevision;
         for (var change : batch.changes()) {
             if (change.bucket == Bucket.KEY) {

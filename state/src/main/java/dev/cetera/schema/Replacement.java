@@ -2,7 +2,7 @@ package dev.cetera.schema;
 
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public final class Replacement implements Closeable {
     /// Opens the file and makes the buckets that are missing.
     ///
     /// @param shrinking as of the backend whose file it is to be
-    public static Replacement open(Disk disk, Path path, Shrinking shrinking) throws IOException {
+    public static Replacement open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
         var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS.withShrinking(shrinking));
         try {
             Backend.makeBuckets(bolt);

@@ -37,11 +37,11 @@ public final class V2Store {
     ///
     /// @param expiration null for ever
     /// @param refresh    the value is kept and watchers aren't told
-    private record Life(@Nullable Instant expiration, boolean refresh) {
-        static final Life PERMANENT = new Life(null, false);
+    private record Ttl(@Nullable Instant expiration, boolean refresh) {
+        static final Ttl PERMANENT = new Ttl(null, false);
 
-        Life withoutRefresh() {
-            return new Life(expiration, false);
+        Ttl withoutRefresh() {
+            return new Ttl(expiration, false);
         }
     }
 
@@ -139,8 +139,8 @@ public final class V2Store {
         return request.getDir() ? Kind.DIRECTORY : Kind.FILE;
     }
 
-    private static Life life(Request request) {
-        return new Life(request.getExpiration() == 0 ? null : instant(request.getExpiration()), request.getRefresh());
+    private static Ttl life(Request request) {
+        return new Ttl(request.getExpiration() == 0 ? null : instant(request.getExpiration()), request.getRefresh());
     }
 
     private static Instant instant(long unixNanos) {
@@ -157,17 +157,17 @@ public final class V2Store {
 
     /// Creates or replaces a permanent file.
     public V2Outcome set(String path, String value) {
-        return set(V2Path.of(path), Kind.FILE, value, Life.PERMANENT, Instant.EPOCH);
+        return set(V2Path.of(path), Kind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
     /// Creates a permanent file.
     public V2Outcome create(String path, String value) {
-        return create(V2Path.of(path), Kind.FILE, value, Life.PERMANENT, Instant.EPOCH);
+        return create(V2Path.of(path), Kind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
     /// Replaces the value of a file, which becomes permanent.
     public V2Outcome update(String path, String value) {
-        return update(V2Path.of(path), value, Life.PERMANENT, Instant.EPOCH);
+        return update(V2Path.of(path), value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
     /// Deletes a file, or a directory with everything below it.
@@ -216,53 +216,47 @@ public final class V2Store {
 
     // ---- writing ----
 
-    private V2Outcome create(V2Path path, Kind kind, String value, Life life, Instant now) {
-        return counted(V2Action.CREATE, tryCreate(path, kind, value, life, now));
+    private V2Outcome create(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
+        return counted(V2Action.CREATE, tryCreate(path, kind, value, ttl, now));
     }
 
-    private V2Outcome tryCreate(V2Path path, Kind kind, String value, Life life, Instant now) {
+    private V2Outcome tryCreate(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
         if (path.readOnly()) {
             return readOnly();
         }
         return switch (find(path)) {
             case Found.Nothing(var why) ->
                 why.code() == V2Error.Code.KEY_NOT_FOUND
-                        ? write(V2Action.CREATE, path, kind, value, life.withoutRefresh(), null, now)
+                        ? write(V2Action.CREATE, path, kind, value, ttl.withoutRefresh(), null, now)
                         : new V2Outcome.Refused(why);
             case Found.Node _ -> refuse(V2Error.Code.KEY_EXISTS, path.toString());
         };
     }
 
-    private V2Outcome set(V2Path path, Kind kind, String value, Life life, Instant now) {
-        return counted(V2Action.SET, trySet(path, kind, value, life, now));
+    private V2Outcome set(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
+        return counted(V2Action.SET, trySet(path, kind, value, ttl, now));
     }
 
-    private V2Outcome trySet(V2Path path, Kind kind, String value, Life life, Instant now) {
+    private V2Outcome trySet(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
         if (path.readOnly()) {
             return readOnly();
         }
         return switch (find(path)) {
             case Found.Nothing(var why) ->
-                why.code() == V2Error.Code.KEY_NOT_FOUND && !life.refresh()
-                        ? write(V2Action.SET, path, kind, value, life, null, now)
+                why.code() == V2Error.Code.KEY_NOT_FOUND && !ttl.refresh()
+                        ? write(V2Action.SET, path, kind, value, ttl, null, now)
                         : new V2Outcome.Refused(why);
             case Found.Node(var node) ->
                 node.isDirectory()
                         ? refuse(V2Error.Code.NOT_A_FILE, path.toString())
-                        : write(V2Action.SET, path, kind, life.refresh() ? node.value : value, life, node, now);
+                        : write(V2Action.SET, path, kind, ttl.refresh() ? node.value : value, ttl, node, now);
         };
     }
 
     /// Puts a new node in its place, making the directories above it, which are known not to be blocked by a
     /// file.
     private V2Outcome write(
-            V2Action action,
-            V2Path path,
-            Kind kind,
-            String value,
-            Life life,
-            @Nullable TreeNode replaced,
-            Instant now) {
+            V2Action action, V2Path path, Kind kind, String value, Ttl ttl, @Nullable TreeNode replaced, Instant now) {
         var previous = replaced == null ? null : replaced.view(now);
         if (replaced != null) {
             unlink(replaced);
@@ -281,18 +275,18 @@ public final class V2Store {
                 ? TreeNode.directory(path.toString(), index)
                 : TreeNode.file(path.toString(), value, index);
         directory.add(node);
-        var expiration = life.expiration();
+        var expiration = ttl.expiration();
         if (expiration != null && !expiration.isBefore(EARLIEST_EXPIRATION)) {
             reschedule(node, expiration);
         }
-        return done(action, node.view(now), previous, life);
+        return done(action, node.view(now), previous, ttl);
     }
 
-    private V2Outcome update(V2Path path, String value, Life life, Instant now) {
-        return counted(V2Action.UPDATE, tryUpdate(path, value, life, now));
+    private V2Outcome update(V2Path path, String value, Ttl ttl, Instant now) {
+        return counted(V2Action.UPDATE, tryUpdate(path, value, ttl, now));
     }
 
-    private V2Outcome tryUpdate(V2Path path, String value, Life life, Instant now) {
+    private V2Outcome tryUpdate(V2Path path, String value, Ttl ttl, Instant now) {
         if (path.readOnly()) {
             return readOnly();
         }
@@ -301,7 +295,7 @@ public final class V2Store {
             case Found.Node(var node) ->
                 node.isDirectory() && !value.isEmpty()
                         ? refuse(V2Error.Code.NOT_A_FILE, path.toString())
-                        : overwrite(V2Action.UPDATE, node, value, life, now);
+                        : overwrite(V2Action.UPDATE, node, value, ttl, now);
         };
     }
 
@@ -322,16 +316,16 @@ public final class V2Store {
 
     /// Changes a node in its place. A directory has only a life to change, and keeps its index although the
     /// tree's rises.
-    private V2Outcome overwrite(V2Action action, TreeNode node, String value, Life life, Instant now) {
+    private V2Outcome overwrite(V2Action action, TreeNode node, String value, Ttl ttl, Instant now) {
         var previous = node.view(now);
         index++;
         if (!node.isDirectory()) {
-            node.value = life.refresh() ? node.value : value;
+            node.value = ttl.refresh() ? node.value : value;
             node.modifiedIndex = index;
         }
-        reschedule(node, life.expiration());
+        reschedule(node, ttl.expiration());
         var view = node.view(now);
-        return done(action, view.withModifiedIndex(index), previous, life);
+        return done(action, view.withModifiedIndex(index), previous, ttl);
     }
 
     private V2Outcome delete(V2Path path, Removal removal, Instant now) {
@@ -378,7 +372,7 @@ public final class V2Store {
         unlink(node);
         index++;
         var gone = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
-        return done(action, gone, previous, Life.PERMANENT);
+        return done(action, gone, previous, Ttl.PERMANENT);
     }
 
     /// Takes a node and all below it out of the tree and out of the queue of expirations.
@@ -430,8 +424,8 @@ public final class V2Store {
         return "[" + given + " != " + actual + "]";
     }
 
-    private V2Outcome done(V2Action action, V2Node node, @Nullable V2Node previous, Life life) {
-        var event = new V2Event(action, node, previous, life.refresh(), index);
+    private V2Outcome done(V2Action action, V2Node node, @Nullable V2Node previous, Ttl ttl) {
+        var event = new V2Event(action, node, previous, ttl.refresh(), index);
         history.add(event);
         return new V2Outcome.Done(event);
     }

@@ -14,20 +14,20 @@ import java.util.Map;
 /// is: after a restart thousands of streams take up the watch of keys that hardly ever change.
 ///
 /// Passed from hand to hand: the hub makes it, any one thread calls [#read], the hub takes it back
-/// ([Hub#caughtUp]). A page is only an offer: until the hub hands it to the outlet no watcher has moved, so it
+/// ([WatchHub#caughtUp]). A page is only an offer: until the hub hands it to the outlet no watcher has moved, so it
 /// may be dropped at any time.
 public final class CatchUp {
     /// Watchers of one stream that need the same.
     static final class Group {
-        final Interest interest;
+        final WatcherGroup interest;
         final long next;
         final List<Watcher> watchers = new ArrayList<>(1);
-        private final Gathered gathered = new Gathered();
+        private final EventCollector eventCollector = new EventCollector();
         private Events events = Events.NONE;
-        private Gathered.Fate fate = Gathered.Fate.KEPT;
+        private EventCollector.Status status = EventCollector.Status.KEPT;
         private long tooLongAt = WatchStream.NOWHERE;
 
-        Group(Interest interest, long next) {
+        Group(WatcherGroup interest, long next) {
             this.interest = interest;
             this.next = next;
         }
@@ -36,24 +36,24 @@ public final class CatchUp {
             return events;
         }
 
-        Gathered.Fate fate() {
-            return fate;
+        EventCollector.Status fate() {
+            return status;
         }
 
-        /// See [Gathered#tooLongAt].
+        /// See [EventCollector#tooLongAt].
         long tooLongAt() {
             return tooLongAt;
         }
     }
 
-    private record GroupKey(Interest interest, long next) {}
+    private record GroupKey(WatcherGroup interest, long next) {}
 
     private final WatchStream stream;
     private final EventRing ring;
-    private final Past past;
+    private final HistorySource historySource;
     private final WatchLimits limits;
     private final long room;
-    private final Budget budget;
+    private final EventBudget eventBudget;
     private final List<Group> groups;
     private final long from;
     /// The last revision that the page may cover.
@@ -66,14 +66,14 @@ public final class CatchUp {
     private long compacted;
     private long bytes;
 
-    /// @param room see [Budget]
-    CatchUp(WatchStream stream, EventRing ring, Past past, WatchLimits limits, long to, long room) {
+    /// @param room see [EventBudget]
+    CatchUp(WatchStream stream, EventRing ring, HistorySource historySource, WatchLimits limits, long to, long room) {
         this.stream = stream;
         this.ring = ring;
-        this.past = past;
+        this.historySource = historySource;
         this.limits = limits;
         this.room = room;
-        this.budget = new Budget(room);
+        this.eventBudget = new EventBudget(room);
         // In the order of the watchers, so that one seed of a simulation always has the same order of responses.
         Map<GroupKey, Group> byNeed = new LinkedHashMap<>();
         long earliest = Long.MAX_VALUE;
@@ -108,9 +108,9 @@ public final class CatchUp {
             readPast(wanting);
         }
         for (var group : groups) {
-            group.fate = group.gathered.fate();
-            group.tooLongAt = group.gathered.tooLongAt();
-            group.events = group.gathered.take();
+            group.status = group.eventCollector.fate();
+            group.tooLongAt = group.eventCollector.tooLongAt();
+            group.events = group.eventCollector.take();
         }
     }
 
@@ -121,7 +121,7 @@ public final class CatchUp {
         long change = to + 1;
         for (var group : groups) {
             if (change > from) {
-                change = Math.min(change, past.firstChange(group.interest.range(), group.next, keys));
+                change = Math.min(change, historySource.firstChange(group.interest.range(), group.next, keys));
             }
         }
         return change - 1;
@@ -139,8 +139,8 @@ public final class CatchUp {
     }
 
     private void readPast(KeyMatcher<Group> wanting) throws IOException {
-        switch (past.history(end + 1, (int) (last - end), limits.pageBytes())) {
-            case Outcome.Refused<History> _ -> compacted = past.compacted();
+        switch (historySource.history(end + 1, (int) (last - end), limits.pageBytes())) {
+            case Outcome.Refused<History> _ -> compacted = historySource.compacted();
             case Outcome.Done<History>(var history) -> {
                 end = Math.min(last, history.next() - 1);
                 for (var changes : history.changes()) {
@@ -160,9 +160,10 @@ public final class CatchUp {
             var takers = new ArrayList<Group>(0);
             wanting.match(change.key(), takers::add);
             for (var group : takers) {
-                var view = group.interest.view();
-                if (batch.revision() >= group.next && view.shows(change.type())) {
-                    bytes += group.gathered.add(change, view, past, limits.mostBytes(), budget);
+                var eventFilter = group.interest.view();
+                if (batch.revision() >= group.next && eventFilter.shows(change.type())) {
+                    bytes += group.eventCollector.add(
+                            change, eventFilter, historySource, limits.mostBytes(), eventBudget);
                 }
             }
         }

@@ -43,8 +43,10 @@ final class Change {
 
     /// The form of this change that a view shows. What was before is not told once it is compacted, whether or not
     /// somebody still has it: else it would depend on the garbage collector.
-    EncodedEvent encoded(View view, Past past) throws IOException {
-        return view.previous() && kv.modRevision() > past.compacted() ? withPrevious(past) : plain();
+    EncodedEvent encoded(EventFilter eventFilter, HistorySource historySource) throws IOException {
+        return eventFilter.previous() && kv.modRevision() > historySource.compacted()
+                ? withPrevious(historySource)
+                : plain();
     }
 
     private EncodedEvent plain() {
@@ -56,11 +58,11 @@ final class Change {
         return made;
     }
 
-    private EncodedEvent withPrevious(Past past) throws IOException {
+    private EncodedEvent withPrevious(HistorySource historySource) throws IOException {
         var kept = withPrevious;
         var made = kept == null ? null : kept.get();
         if (made == null) {
-            made = EncodedEvent.of(type, kv, past.before(kv));
+            made = EncodedEvent.of(type, kv, historySource.before(kv));
             withPrevious = new WeakReference<>(made);
         }
         return made;

@@ -7,17 +7,17 @@ package dev.cetera.watch;
 /// @param progressNotify whether a quiet watcher is told the store's revision from time to time
 /// @param fragment       whether large responses are split
 public record WatchSpec(
-        KeyRange range, View view, long startRevision, long watchId, boolean progressNotify, boolean fragment) {
+        KeyRange range, EventFilter view, long startRevision, long watchId, boolean progressNotify, boolean fragment) {
     /// No watch has the id -1: whoever asks for it leaves the choice to the stream.
     public WatchSpec {
         watchId = watchId == Response.NO_WATCH ? 0 : watchId;
     }
 
     public static WatchSpec of(KeyRange range) {
-        return new WatchSpec(range, View.ALL, 0, 0, false, false);
+        return new WatchSpec(range, EventFilter.ALL, 0, 0, false, false);
     }
 
-    public WatchSpec withView(View newView) {
+    public WatchSpec withView(EventFilter newView) {
         return new WatchSpec(range, newView, startRevision, watchId, progressNotify, fragment);
     }
 

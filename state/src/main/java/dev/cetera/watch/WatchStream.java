@@ -17,7 +17,7 @@ public final class WatchStream {
 
     private static final int MOST_ENDED = 1_000;
 
-    final Outlet outlet;
+    final WatchSink outlet;
     final Map<Long, Watcher> watchers = new HashMap<>();
     final Set<Watcher> behind = new LinkedHashSet<>();
     /// How many of [#watchers] wait for a revision that is still to come.
@@ -47,8 +47,8 @@ public final class WatchStream {
     boolean inLine;
     boolean closed;
 
-    WatchStream(Outlet outlet) {
-        this.outlet = outlet;
+    WatchStream(WatchSink watchSink) {
+        this.outlet = watchSink;
     }
 
     /// The member ends one of its watches.

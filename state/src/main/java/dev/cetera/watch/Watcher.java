@@ -3,7 +3,7 @@ package dev.cetera.watch;
 /// One watcher of one stream. Confined to the hub's thread.
 final class Watcher {
     /// Where a watcher's next events come from.
-    enum Place {
+    enum Source {
         /// From the next dispatched revision; `next` is implied: the hub's dispatched revision + 1.
         IN_STEP,
         /// From a revision that is still to be dispatched.
@@ -16,10 +16,10 @@ final class Watcher {
 
     final WatchStream stream;
     final long id;
-    final Interest interest;
+    final WatcherGroup interest;
     final WatchSpec spec;
 
-    Place place = Place.GONE;
+    Source place = Source.GONE;
     /// The next revision not yet given to the stream; meaningful while WAITING or BEHIND.
     long next;
     /// Position in its interest's list while IN_STEP.
@@ -27,10 +27,10 @@ final class Watcher {
     /// No events since the last progress notification was due.
     boolean quiet = true;
 
-    Watcher(WatchStream stream, long id, Interest interest, WatchSpec spec) {
+    Watcher(WatchStream stream, long id, WatcherGroup group, WatchSpec spec) {
         this.stream = stream;
         this.id = id;
-        this.interest = interest;
+        this.interest = group;
         this.spec = spec;
     }
 }

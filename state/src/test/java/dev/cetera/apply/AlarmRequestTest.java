@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
-import dev.cetera.auth.Credentials;
+import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
@@ -80,8 +80,8 @@ class AlarmRequestTest {
         var entry = InternalRaftRequest.newBuilder().setID(index).setAlarm(request);
         var applied = machine.apply(
                 new Entry(1, index, EntryType.NORMAL, entry.build().toByteArray()), 0, 0);
-        assertThat(applied).isInstanceOf(Applied.Request.class);
-        var outcome = ((Applied.Request) applied).outcome();
+        assertThat(applied).isInstanceOf(ApplyResult.Request.class);
+        var outcome = ((ApplyResult.Request) applied).outcome();
         assertThat(outcome).isInstanceOf(Outcome.Done.class);
         return ((AlarmResponse) ((Outcome.Done<?>) outcome).value()).getAlarmsList();
     }
@@ -103,7 +103,7 @@ class AlarmRequestTest {
                         1,
                         Long.MAX_VALUE,
                         release,
-                        Credentials.withoutSessions(),
+                        CredentialProviders.withoutSessions(),
                         _ -> {})
                 .machine();
     }

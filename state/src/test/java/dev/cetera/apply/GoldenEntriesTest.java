@@ -3,8 +3,8 @@ package dev.cetera.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.Bcrypt;
-import dev.cetera.auth.Rights;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
@@ -56,7 +56,7 @@ class GoldenEntriesTest {
             fromLog.state.apply(entry, 0, 0);
             var applied = fromFile.state.apply(entry, 0, 0);
             if (entry.index() > 4 && entry.index() <= contained) {
-                assertThat(applied).as("entry " + entry.index()).isEqualTo(new Applied.Nothing());
+                assertThat(applied).as("entry " + entry.index()).isEqualTo(new ApplyResult.Nothing());
             }
         }
         assertThat(hash(fromLog)).isEqualTo(hash(fromFile));
@@ -88,18 +88,18 @@ class GoldenEntriesTest {
             assertThat(rows(fromLog, bucket)).as(bucket.name()).isEqualTo(rows(fromFile, bucket));
         }
         for (var machine : List.of(fromLog, fromFile)) {
-            var rights = machine.state.accounts().now();
-            assertThat(rights.enabled()).isTrue();
-            assertThat(rights.revision()).isEqualTo(10);
-            assertThat(fits(rights, "root", "rootpw")).isTrue();
-            assertThat(fits(rights, "alice", "alicepw")).isTrue();
-            assertThat(fits(rights, "alice", "rootpw")).isFalse();
+            var authSnapshot = machine.state.accounts().now();
+            assertThat(authSnapshot.enabled()).isTrue();
+            assertThat(authSnapshot.revision()).isEqualTo(10);
+            assertThat(fits(authSnapshot, "root", "rootpw")).isTrue();
+            assertThat(fits(authSnapshot, "alice", "alicepw")).isTrue();
+            assertThat(fits(authSnapshot, "alice", "rootpw")).isFalse();
             assertThat(machine.state.accounts().rolesOf("alice")).containsExactly("readers");
         }
     }
 
-    private static boolean fits(Rights rights, String user, String password) {
-        var hash = Objects.requireNonNull(rights.passwordHash(user));
+    private static boolean fits(AuthSnapshot authSnapshot, String user, String password) {
+        var hash = Objects.requireNonNull(authSnapshot.passwordHash(user));
         return new Bcrypt(4, new SecureRandom()).matches(hash, password);
     }
 

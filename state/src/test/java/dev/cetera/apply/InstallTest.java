@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.RequestHeader;
-import dev.cetera.auth.Credentials;
-import dev.cetera.auth.Sessions;
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.auth.CredentialProviders;
+import dev.cetera.auth.TokenListener;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Compaction;
@@ -69,7 +69,7 @@ class InstallTest {
     private static @org.jspecify.annotations.Nullable Compaction install(
             FakeDisk disk, StateMachine machine, byte[] database) throws IOException {
         disk.put(RECEIVED, database);
-        try (var received = Replacement.open(disk, RECEIVED, Shrinking.NEVER)) {
+        try (var received = Replacement.open(disk, RECEIVED, ShrinkPolicy.NEVER)) {
             long index;
             try (var file = received.snapshot()) {
                 index = file.consistentIndex();
@@ -184,7 +184,7 @@ class InstallTest {
         var disk = new FakeDisk(1);
         var member = new Machine(disk, Long.MAX_VALUE);
         puts(member, 0, 300);
-        if (!(member.entry(compact(250)) instanceof Applied.Compacting compacting)) {
+        if (!(member.entry(compact(250)) instanceof ApplyResult.Compacting compacting)) {
             throw new AssertionError("refused");
         }
         assertThat(install(disk, member.state, world(1, 400, 0))).isNull();
@@ -217,7 +217,7 @@ class InstallTest {
     }
 
     /// Notes what the store shows when there are other rights.
-    private static final class Witness implements Sessions {
+    private static final class Witness implements TokenListener {
         LongSupplier revision = () -> 0;
         long seen;
 
@@ -243,8 +243,9 @@ class InstallTest {
     void newKeysAreNotShownBeforeTheRightsToThem() throws Exception {
         var disk = new FakeDisk(1);
         var witness = new Witness();
-        var credentials = new Credentials(Credentials.withoutSessions().hashing(), witness);
-        var member = new Machine(disk, Long.MAX_VALUE, credentials);
+        var credentialProviders =
+                new CredentialProviders(CredentialProviders.withoutSessions().hashing(), witness);
+        var member = new Machine(disk, Long.MAX_VALUE, credentialProviders);
         puts(member, 0, 3);
         long before = member.revision();
         witness.revision = member::revision;
@@ -267,10 +268,10 @@ class InstallTest {
                 .toByteArray();
         long revision = member.revision();
         assertThat(member.state.apply(new Entry(1, contained, EntryType.NORMAL, request), 0, 0))
-                .isInstanceOf(Applied.Nothing.class);
+                .isInstanceOf(ApplyResult.Nothing.class);
         assertThat(member.revision()).isEqualTo(revision);
         assertThat(member.state.apply(new Entry(1, contained + 1, EntryType.NORMAL, request), 0, 0))
-                .isInstanceOf(Applied.Request.class);
+                .isInstanceOf(ApplyResult.Request.class);
         assertThat(member.revision()).isEqualTo(revision + 1);
     }
 }

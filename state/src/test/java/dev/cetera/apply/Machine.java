@@ -13,8 +13,8 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.auth.Credentials;
-import dev.cetera.auth.Identity;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
@@ -37,13 +37,13 @@ final class Machine {
     final StateMachine state;
     final List<Changes> told = new ArrayList<>();
     private long index;
-    private Identity identity = Identity.NOBODY;
+    private AuthInfo authInfo = AuthInfo.NOBODY;
 
     Machine(FakeDisk disk, long quotaBytes) throws IOException {
-        this(disk, quotaBytes, Credentials.withoutSessions());
+        this(disk, quotaBytes, CredentialProviders.withoutSessions());
     }
 
-    Machine(FakeDisk disk, long quotaBytes, Credentials credentials) throws IOException {
+    Machine(FakeDisk disk, long quotaBytes, CredentialProviders credentialProviders) throws IOException {
         var legacy = new V2Store();
         state = StateMachine.open(
                         Backend.open(disk, DB),
@@ -52,7 +52,7 @@ final class Machine {
                         2,
                         quotaBytes,
                         RELEASE,
-                        credentials,
+                        credentialProviders,
                         told::add)
                 .machine();
         index = state.backend().consistentIndex();
@@ -63,35 +63,35 @@ final class Machine {
     }
 
     /// On whose account requests come from here on.
-    void as(Identity other) {
-        identity = other;
+    void as(AuthInfo other) {
+        authInfo = other;
     }
 
     long revision() {
         return state.store().view().revision();
     }
 
-    Applied entry(InternalRaftRequest.Builder request) throws IOException {
+    ApplyResult entry(InternalRaftRequest.Builder request) throws IOException {
         var header = RequestHeader.newBuilder()
                 .setID(77)
-                .setUsername(identity.user())
-                .setAuthRevision(identity.revision());
+                .setUsername(authInfo.user())
+                .setAuthRevision(authInfo.revision());
         var complete = request.setHeader(header).build();
         return entry(complete.toByteArray());
     }
 
     /// As it stands in the log.
-    Applied entry(byte[] data) throws IOException {
+    ApplyResult entry(byte[] data) throws IOException {
         return state.apply(new Entry(1, ++index, EntryType.NORMAL, data), 0, 0);
     }
 
     Outcome<? extends Message> outcome(InternalRaftRequest.Builder request) throws IOException {
         return switch (entry(request)) {
-            case Applied.Request(long id, var outcome, boolean _) when id == 77 -> outcome;
-            case Applied.Compacting(long id, var outcome, var _, boolean _) when id == 77 -> outcome;
-            case Applied.Revoked(long id, var outcome, long _) when id == 77 -> outcome;
-            case Applied.Account(long id, var outcome, var _) when id == 77 -> outcome;
-            case Applied other -> throw new AssertionError(other);
+            case ApplyResult.Request(long id, var outcome, boolean _) when id == 77 -> outcome;
+            case ApplyResult.Compacting(long id, var outcome, var _, boolean _) when id == 77 -> outcome;
+            case ApplyResult.Revoked(long id, var outcome, long _) when id == 77 -> outcome;
+            case ApplyResult.Account(long id, var outcome, var _) when id == 77 -> outcome;
+            case ApplyResult other -> throw new AssertionError(other);
         };
     }
 

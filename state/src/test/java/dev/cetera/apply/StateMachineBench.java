@@ -8,9 +8,9 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.auth.Credentials;
+import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
-import dev.cetera.disk.HastyDisk;
+import dev.cetera.disk.NoSyncDisk;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
@@ -42,7 +42,7 @@ public class StateMachineBench {
     private static final int COMMIT_EVERY = 5_000;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
-    private HastyDisk disk;
+    private NoSyncDisk disk;
     private StateMachine machine;
     private final SplittableRandom random = new SplittableRandom(1);
     private final byte[][] puts = new byte[KEYS][];
@@ -51,7 +51,7 @@ public class StateMachineBench {
 
     @Setup
     public void open() throws IOException {
-        disk = new HastyDisk();
+        disk = new NoSyncDisk();
         var legacy = new V2Store();
         machine = StateMachine.open(
                         Backend.open(disk, disk.directory().resolve("db")),
@@ -60,13 +60,13 @@ public class StateMachineBench {
                         2,
                         Long.MAX_VALUE,
                         Machine.RELEASE,
-                        Credentials.withoutSessions(),
+                        CredentialProviders.withoutSessions(),
                         _ -> {})
                 .machine();
         for (int i = 0; i < KEYS; i++) {
             puts[i] = encoded(InternalRaftRequest.newBuilder().setPut(put(i)));
             txns[i] = encoded(InternalRaftRequest.newBuilder().setTxn(txn(i)));
-            if (!(apply(puts[i]) instanceof Applied.Request)) {
+            if (!(apply(puts[i]) instanceof ApplyResult.Request)) {
                 throw new IllegalStateException("a put was refused");
             }
         }
@@ -103,7 +103,7 @@ public class StateMachineBench {
         compact(out);
     }
 
-    private Applied apply(byte[] data) throws IOException {
+    private ApplyResult apply(byte[] data) throws IOException {
         return machine.apply(new Entry(1, ++index, EntryType.NORMAL, data), 0, 0);
     }
 
@@ -111,7 +111,7 @@ public class StateMachineBench {
         var request = CompactionRequest.newBuilder()
                 .setRevision(machine.store().view().revision());
         var applied = apply(encoded(InternalRaftRequest.newBuilder().setCompaction(request)));
-        if (!(applied instanceof Applied.Compacting compacting)) {
+        if (!(applied instanceof ApplyResult.Compacting compacting)) {
             throw new IllegalStateException("the compaction was refused: " + applied);
         }
         while (compacting.physicalHalf().step()) {

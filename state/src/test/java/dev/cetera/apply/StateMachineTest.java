@@ -254,8 +254,8 @@ class StateMachineTest {
         machine.entry(compact(machine.revision()));
         var request = txn().addCompare(compare("a", CompareTarget.CREATE, CompareResult.GREATER))
                 .build();
-        var transactions = new Transactions(machine.state.leases(), new Room(0));
-        assertThat(transactions.read(before, request)).isEqualTo(new Outcome.Refused<>(Refusal.COMPACTED));
+        var txnApplier = new TxnApplier(machine.state.leases(), new ResponseMemoryBudget(0));
+        assertThat(txnApplier.read(before, request)).isEqualTo(new Outcome.Refused<>(Refusal.COMPACTED));
         assertThat(machine.state.read(request))
                 .isInstanceOfSatisfying(
                         Outcome.Done.class,
@@ -439,11 +439,11 @@ class StateMachineTest {
     void whatExceedsTheQuotaIsAppliedAndAnsweredWithTheSpaceError() throws IOException {
         var small = new Machine(new FakeDisk(1), 100_000);
         assertThat(small.entry(ask(put("a", "x".repeat(100_000)))))
-                .isEqualTo(new Applied.Request(77, new Outcome.Refused<>(Refusal.NO_SPACE), true));
+                .isEqualTo(new ApplyResult.Request(77, new Outcome.Refused<>(Refusal.NO_SPACE), true));
         assertThat(small.revision()).isEqualTo(2);
         assertThat(small.entry(ask(put("a", "x".repeat(100_000)).setLease(9))))
                 .as("a refusal of its own is not the quota's")
-                .isEqualTo(new Applied.Request(77, new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND), false));
+                .isEqualTo(new ApplyResult.Request(77, new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND), false));
     }
 
     @Test
@@ -454,7 +454,7 @@ class StateMachineTest {
             boolean _ = small.state.room().tryTake(some); // in the end all that there is
         }
         assertThat(small.entry(ask(txn().addSuccess(op(put("a", "y").setPrevKv(true))))))
-                .isEqualTo(new Applied.Request(77, new Outcome.Refused<>(Refusal.NO_SPACE), true));
+                .isEqualTo(new ApplyResult.Request(77, new Outcome.Refused<>(Refusal.NO_SPACE), true));
     }
 
     // ---- replay ----
@@ -476,10 +476,10 @@ class StateMachineTest {
         first.state.backend().close();
 
         var again = new Machine(disk, Long.MAX_VALUE);
-        assertThat(again.state.apply(entries.get(0), 0, 0)).isEqualTo(new Applied.Nothing());
-        assertThat(again.state.apply(entries.get(1), 0, 0)).isEqualTo(new Applied.Nothing());
+        assertThat(again.state.apply(entries.get(0), 0, 0)).isEqualTo(new ApplyResult.Nothing());
+        assertThat(again.state.apply(entries.get(1), 0, 0)).isEqualTo(new ApplyResult.Nothing());
         assertThat(again.revision()).isEqualTo(3);
-        assertThat(again.state.apply(entries.get(2), 0, 0)).isInstanceOf(Applied.Request.class);
+        assertThat(again.state.apply(entries.get(2), 0, 0)).isInstanceOf(ApplyResult.Request.class);
         again.state.apply(entries.get(3), 0, 0);
         assertThat(again.revision()).isEqualTo(5);
     }
@@ -494,7 +494,7 @@ class StateMachineTest {
 
     // ---- changes of several members at once ----
 
-    private Applied reconfigure(long index, String context, ConfChangeV2.Single... changes) throws IOException {
+    private ApplyResult reconfigure(long index, String context, ConfChangeV2.Single... changes) throws IOException {
         var change = new ConfChangeV2(
                 ConfChangeV2.Transition.AUTO, List.of(changes), context.getBytes(StandardCharsets.UTF_8));
         return machine.state.apply(new Entry(1, index, EntryType.CONF_CHANGE_V2, RaftCodec.encode(change)), 0, 0);
@@ -517,11 +517,11 @@ class StateMachineTest {
         reconfigure(1, described(1), add(1));
         reconfigure(2, described(2), add(2));
         assertThat(reconfigure(3, described(3), add(3), remove(9)))
-                .isEqualTo(new Applied.Reconfiguration(ConfChangeV2.NOTHING));
+                .isEqualTo(new ApplyResult.Reconfiguration(ConfChangeV2.NOTHING));
         assertThat(ids()).containsExactly(1L, 2L);
         assertThat(reconfigure(4, described(3), add(3), remove(2)))
                 .isInstanceOfSatisfying(
-                        Applied.Reconfiguration.class,
+                        ApplyResult.Reconfiguration.class,
                         it -> assertThat(it.change().changes()).containsExactly(add(3), remove(2)));
         assertThat(ids()).containsExactly(1L, 3L);
     }
@@ -533,7 +533,7 @@ class StateMachineTest {
     @Test
     void leavingAJointConfigurationIsForTheRaftMachineAlone() throws IOException {
         assertThat(machine.state.apply(new Entry(1, 1, EntryType.CONF_CHANGE_V2, Entry.NO_DATA), 0, 0))
-                .isEqualTo(new Applied.Reconfiguration(ConfChangeV2.LEAVE));
+                .isEqualTo(new ApplyResult.Reconfiguration(ConfChangeV2.LEAVE));
         assertThat(ids()).isEmpty();
     }
 

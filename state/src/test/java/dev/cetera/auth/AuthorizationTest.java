@@ -39,9 +39,10 @@ class AuthorizationTest {
                 .addKeyPermission(write("k", "l"))
                 .addKeyPermission(write("m", "n"))
                 .build();
-        var rights = new Rights(true, REVISION, Map.of("root", root, "writer", writer), Map.of("role", role));
+        var authSnapshot =
+                new AuthSnapshot(true, REVISION, Map.of("root", root, "writer", writer), Map.of("role", role));
         lookUps = 0;
-        return Authorization.log(rights, new Identity(user, revision), (_, from) -> {
+        return Authorization.log(authSnapshot, new AuthInfo(user, revision), (_, from) -> {
                     lookUps++;
                     return leased.ceiling(from);
                 })

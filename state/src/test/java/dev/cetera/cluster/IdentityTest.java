@@ -51,10 +51,10 @@ final class IdentityTest {
     void aClusterIsFoundedByAscendingId() throws BadClusterException {
         var cluster =
                 InitialCluster.parse("m1=http://127.0.0.1:32000,m2=http://127.0.0.1:32010,m3=http://127.0.0.1:32020");
-        var founding = cluster.found("etcd-cluster");
-        assertThat(MemberId.text(founding.clusterId())).isEqualTo("9ae45c0afb30b22d");
-        assertThat(founding.members().stream().map(Member::name)).containsExactly("m2", "m3", "m1");
-        var first = founding.confChanges().getFirst();
+        var resolved = cluster.found("etcd-cluster");
+        assertThat(MemberId.text(resolved.clusterId())).isEqualTo("9ae45c0afb30b22d");
+        assertThat(resolved.members().stream().map(Member::name)).containsExactly("m2", "m3", "m1");
+        var first = resolved.confChanges().getFirst();
         assertThat(first.id()).isZero();
         assertThat(first.type()).isEqualTo(ConfChange.Type.ADD_NODE);
         assertThat(first.nodeId()).isEqualTo(749147925513576909L);

@@ -236,8 +236,8 @@ final class MembersTest {
 
     @Test
     void theTreeOfAFoundedClusterIsTheOneThatEtcdMakes() throws Exception {
-        var founding = InitialCluster.parse("n1=" + URL_B + ",n2=" + URL_A).found("tk");
-        for (var change : founding.confChanges()) {
+        var resolved = InitialCluster.parse("n1=" + URL_B + ",n2=" + URL_A).found("tk");
+        for (var change : resolved.confChanges()) {
             members.apply(change);
         }
         try (var in = V2Store.class.getResourceAsStream("restored-2-members-3.3.json")) {

@@ -79,7 +79,7 @@ final class Footprint {
         for (var i = 0; i < keys; i++) {
             index.put(
                     ByteBuffer.allocate(8).putLong(random.nextLong()).array(),
-                    Version.put(i + 2, 0, i + 2, 1, false, 0, null));
+                    KeyVersion.put(i + 2, 0, i + 2, 1, false, 0, null));
             if (i % 100 == 0) {
                 index.root();
             }

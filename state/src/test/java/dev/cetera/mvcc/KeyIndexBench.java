@@ -34,7 +34,7 @@ public class KeyIndexBench {
     }
 
     @Benchmark
-    public @Nullable Version get() {
+    public @Nullable KeyVersion get() {
         return root.get(randomKey());
     }
 
@@ -74,9 +74,9 @@ public class KeyIndexBench {
         return root.countLive(randomKey(), randomKey());
     }
 
-    private Version version() {
+    private KeyVersion version() {
         revision++;
-        return Version.put(revision, 0, revision, 1, false, 0, null);
+        return KeyVersion.put(revision, 0, revision, 1, false, 0, null);
     }
 
     private byte[] randomKey() {

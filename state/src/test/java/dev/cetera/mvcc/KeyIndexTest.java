@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class KeyIndexTest {
-    private record Moment(KeyIndex.Root root, TreeMap<byte[], Version> twin) {}
+    private record Moment(KeyIndex.Root root, TreeMap<byte[], KeyVersion> twin) {}
 
     @Test
     void rootsAgreeWithATreeMapForEver() {
@@ -19,7 +19,7 @@ class KeyIndexTest {
             var random = new Random(seed);
             var keys = random.nextInt(3) == 0 ? 5000 : 200;
             var index = new KeyIndex(random.nextBoolean() ? StoreLimits.DEFAULTS.fanout() : 6 + random.nextInt(6));
-            var twin = new TreeMap<byte[], Version>(Arrays::compareUnsigned);
+            var twin = new TreeMap<byte[], KeyVersion>(Arrays::compareUnsigned);
             var moments = new ArrayList<Moment>();
             var ascending = random.nextInt(3) == 0;
             for (var main = 2; main < 3000; main++) {
@@ -31,8 +31,8 @@ class KeyIndexTest {
                     twin.remove(key);
                 } else {
                     var version = random.nextInt(4) == 0
-                            ? Version.tombstone(main, 0, old)
-                            : Version.put(main, 0, main, 1, false, 0, old);
+                            ? KeyVersion.tombstone(main, 0, old)
+                            : KeyVersion.put(main, 0, main, 1, false, 0, old);
                     index.put(key, version);
                     twin.put(key, version);
                 }
@@ -55,11 +55,11 @@ class KeyIndexTest {
     }
 
     private static void check(Moment moment, byte[] first, byte @Nullable [] end, long seed) {
-        Map<byte[], Version> expected = end == null
+        Map<byte[], KeyVersion> expected = end == null
                 ? moment.twin.tailMap(first)
                 : Arrays.compareUnsigned(first, end) < 0 ? moment.twin.subMap(first, end) : Map.of();
-        var seen = new ArrayList<Version>();
-        var living = new ArrayList<Version>();
+        var seen = new ArrayList<KeyVersion>();
+        var living = new ArrayList<KeyVersion>();
         if (end == null || Arrays.compareUnsigned(first, end) < 0) {
             moment.root.walk(first, end, (_, version) -> seen.add(version));
             moment.root.walkLive(first, end, (_, version) -> version.isTombstone() || living.add(version));
@@ -82,10 +82,10 @@ class KeyIndexTest {
         var fanout = StoreLimits.DEFAULTS.fanout();
         var index = new KeyIndex(fanout);
         for (var main = 10_000; main < 20_000; main++) {
-            index.put(key(main), Version.tombstone(main, 0, null));
+            index.put(key(main), KeyVersion.tombstone(main, 0, null));
         }
-        index.put(key(20_000), Version.put(20_000, 0, 20_000, 1, false, 0, null));
-        var seen = new ArrayList<Version>();
+        index.put(key(20_000), KeyVersion.put(20_000, 0, 20_000, 1, false, 0, null));
+        var seen = new ArrayList<KeyVersion>();
         index.root().walkLive(key(10_000), null, (_, version) -> seen.add(version));
         assertThat(seen.getLast().isTombstone()).isFalse();
         assertThat(seen).hasSizeLessThanOrEqualTo(fanout);
@@ -99,26 +99,26 @@ class KeyIndexTest {
     void aLongHistoryIsReadAsOfAnyRevisionAndCompacted() {
         for (var seed = 0L; seed < 200; seed++) {
             var random = new Random(seed);
-            var all = new ArrayList<Version>();
+            var all = new ArrayList<KeyVersion>();
             var main = 1L;
-            var newest = Version.put(main, 0, main, 1, false, 0, null);
+            var newest = KeyVersion.put(main, 0, main, 1, false, 0, null);
             all.add(newest);
             for (var i = random.nextInt(200); i >= 0; i--) {
                 main += random.nextInt(3);
                 newest = random.nextInt(5) == 0
-                        ? Version.tombstone(main, all.size(), newest)
-                        : Version.put(main, all.size(), main, 1, false, 0, newest);
+                        ? KeyVersion.tombstone(main, all.size(), newest)
+                        : KeyVersion.put(main, all.size(), main, 1, false, 0, newest);
                 all.add(newest);
             }
             var compacted = random.nextLong(main + 2);
             var rest = newest.compacted(compacted);
             for (var at = 0L; at < main + 2; at++) {
-                Version expected = null;
+                KeyVersion expected = null;
                 for (var version : all) {
                     expected = version.main <= at ? version : expected;
                 }
                 assertThat(newest.asOf(at)).as("seed %s", seed).isSameAs(expected);
-                Version next = null;
+                KeyVersion next = null;
                 for (var version : all.reversed()) {
                     next = version.main >= at ? version : next;
                 }

@@ -1,6 +1,6 @@
 package dev.cetera.mvcc;
 
-import dev.cetera.disk.HastyDisk;
+import dev.cetera.disk.NoSyncDisk;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,14 +27,14 @@ public class StoreBench {
     private static final int IN_FILE = 100_000;
     private static final int IN_MEMORY = 5_000;
 
-    private HastyDisk disk;
+    private NoSyncDisk disk;
     private Backend backend;
     private Store store;
     private final SplittableRandom random = new SplittableRandom(1);
 
     @Setup
     public void open() throws IOException {
-        disk = new HastyDisk();
+        disk = new NoSyncDisk();
         backend = Backend.open(disk, disk.directory().resolve("db"));
         store = Store.restore(backend).store();
         var value = new byte[256];

@@ -77,8 +77,8 @@ class StoreThreadsTest {
         apply(1);
         backend.commit();
         store.tidy(KEYS);
-        var reading = new AtomicReference<@Nullable Listing>();
-        Listing.Shape closing = kv -> {
+        var reading = new AtomicReference<@Nullable RangeCursor>();
+        RangeCursor.Shape closing = kv -> {
             var list = reading.get();
             if (list != null) {
                 assertThat(CompletableFuture.runAsync(list::close)).succeedsWithin(Duration.ofSeconds(20));

@@ -319,7 +319,7 @@ class BackendTest {
 
     @Test
     void whatIsBeingWrittenCountsUntilItIsInTheFile() {
-        var pending = new Pending(0);
+        var pending = new PendingChanges(0);
         pending.add(new Change(Bucket.LEASE, bytes("a"), new byte[1_000]));
         pending.end(1);
         long waiting = pending.bytes();

@@ -28,7 +28,7 @@ public class EventBench {
     private final KeyValue after = KeyValue.put(new byte[8], 5_000_000, 7_000_000, 3, new byte[256], 0);
     private final List<Event> changed = List.of(new Event(Event.Type.PUT, after));
     private final EventRing ring = new EventRing(0);
-    private final Past past = new MemoryStore();
+    private final HistorySource historySource = new MemoryStore();
     private final Sink sink = new Sink();
     private final Events page;
     private long revision;
@@ -55,7 +55,10 @@ public class EventBench {
         var batch = ring.get(revision);
         return batch == null
                 ? 0
-                : batch.changes().getFirst().encoded(View.ALL, past).size();
+                : batch.changes()
+                        .getFirst()
+                        .encoded(EventFilter.ALL, historySource)
+                        .size();
     }
 
     @Benchmark

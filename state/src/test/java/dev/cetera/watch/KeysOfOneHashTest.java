@@ -26,7 +26,7 @@ final class KeysOfOneHashTest {
     void whoWatchesManyOfThemHoldsUpNobody() {
         assertThat(Arrays.hashCode(key(1))).isEqualTo(Arrays.hashCode(key(7 * 8 + 3)));
         var store = new MemoryStore();
-        var hub = new Hub(new EventRing(store.revision()), store, WatchLimits.DEFAULTS, new WatchCounters());
+        var hub = new WatchHub(new EventRing(store.revision()), store, WatchLimits.DEFAULTS, new WatchCounters());
         var client = new TestClient();
         var stream = hub.open(client, 0);
         assertTimeout(Duration.ofSeconds(5), () -> {

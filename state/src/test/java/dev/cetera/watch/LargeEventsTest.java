@@ -17,7 +17,7 @@ final class LargeEventsTest {
     private static final int VALUE_BYTES = 10_000;
     private static final int PAGE_BYTES = 32 << 10;
     private static final KeyRange ALL = KeyRange.of(new byte[1], new byte[1]);
-    private static final View WITH_PREVIOUS = new View(true, true, true);
+    private static final EventFilter WITH_PREVIOUS = new EventFilter(true, true, true);
 
     private final MemoryStore store = new MemoryStore();
     private EventRing ring = new EventRing(1);
@@ -30,12 +30,12 @@ final class LargeEventsTest {
         ring = new EventRing(store.revision());
     }
 
-    private Hub hub(long mostBytes) {
+    private WatchHub hub(long mostBytes) {
         var limits = WatchLimits.DEFAULTS.withPageBytes(PAGE_BYTES).withMostBytes(mostBytes);
-        return new Hub(ring, store, limits, new WatchCounters());
+        return new WatchHub(ring, store, limits, new WatchCounters());
     }
 
-    private static TestClient watch(Hub hub, WatchSpec spec) throws IOException {
+    private static TestClient watch(WatchHub hub, WatchSpec spec) throws IOException {
         var client = new TestClient();
         var stream = hub.open(client, 0);
         client.useRequest();
@@ -43,7 +43,7 @@ final class LargeEventsTest {
         return client;
     }
 
-    private static void run(Hub hub) throws IOException {
+    private static void run(WatchHub hub) throws IOException {
         for (boolean moved = true; moved; ) {
             moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
             var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
@@ -155,7 +155,7 @@ final class LargeEventsTest {
 
     @Test
     void thePartsOfALongResponseAreTheSameForAllWhoGetThem() throws IOException {
-        var hub = new Hub(ring, store, WatchLimits.DEFAULTS.withResponseBytes(200), new WatchCounters());
+        var hub = new WatchHub(ring, store, WatchLimits.DEFAULTS.withResponseBytes(200), new WatchCounters());
         var one = watch(hub, WatchSpec.of(ALL).withFragments());
         var other = watch(hub, WatchSpec.of(ALL).withFragments());
         deleteAtOnce();
@@ -233,10 +233,11 @@ final class LargeEventsTest {
         late.room = 0;
         ring.append(store.put("k0", "new"));
         run(hub);
-        assertThat(Seen.in(prompt.last().events()).getFirst().previous()).isNotNull();
+        assertThat(DecodedEvent.in(prompt.last().events()).getFirst().previous())
+                .isNotNull();
         store.compact(store.revision());
         late.room = Integer.MAX_VALUE;
         hub.ready(stream);
-        assertThat(Seen.in(late.last().events()).getFirst().previous()).isNull();
+        assertThat(DecodedEvent.in(late.last().events()).getFirst().previous()).isNull();
     }
 }

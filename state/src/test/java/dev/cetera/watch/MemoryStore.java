@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A store with its whole past in a list: what watchers see of it is obvious. Guarded by itself.
-final class MemoryStore implements Past {
+final class MemoryStore implements HistorySource {
     private static final byte[] NONE = {};
 
     /// Everything that ever happened, never compacted.

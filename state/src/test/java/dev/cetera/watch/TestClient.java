@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// A stream's other end that takes as many responses as a test lets it.
-final class TestClient implements Outlet {
+final class TestClient implements WatchSink {
     final List<Response> received = new ArrayList<>();
     Consumer<Response> onResponse = _ -> {};
     /// Responses that it still takes before it is full.

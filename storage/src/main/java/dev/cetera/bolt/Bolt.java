@@ -25,31 +25,32 @@ public final class Bolt implements Closeable {
     private final Path path;
     private final FreelistForm form;
     private final OpenFile file;
-    private final Length length;
+    private final FileLength fileLength;
     private final PageWriter out;
     private final Semaphore writersPlace = new Semaphore(1);
 
-    private volatile Version newest;
+    private volatile CommitVersion newest;
     private volatile boolean closed;
     private volatile long freeBytes;
 
     // ---- whoever holds the writer's place ----
     private final Freelist freelist;
 
-    private final Sweep sweep;
+    private final PageRelocator pageRelocator;
 
     /// Versions that were the newest and that readers may still hold, oldest first. Anybody may look at them.
-    private final Deque<Version> older = new ConcurrentLinkedDeque<>();
+    private final Deque<CommitVersion> older = new ConcurrentLinkedDeque<>();
 
     /// Written by whoever holds the writer's place, read by all.
     private volatile @Nullable IOException failure;
 
-    private Bolt(Path path, BoltOptions options, OpenFile file, Version newest, Freelist freelist) throws IOException {
+    private Bolt(Path path, BoltOptions options, OpenFile file, CommitVersion newest, Freelist freelist)
+            throws IOException {
         this.path = path;
         this.form = options.freelist();
         this.file = file;
-        this.length = new Length(file.file(), options.shrinking());
-        this.sweep = new Sweep(options.shrinking());
+        this.fileLength = new FileLength(file.file(), options.shrinking());
+        this.pageRelocator = new PageRelocator(options.shrinking());
         this.out = new PageWriter(file.file());
         this.newest = newest;
         this.freelist = freelist;
@@ -71,7 +72,7 @@ public final class Bolt implements Closeable {
             NewFile.createUnlessUsed(opened.file(), options.pageSize());
             var meta = soundMeta(opened, path);
             mapping = Mapping.of(opened, opened.file().size());
-            var newest = new Version(path, meta, mapping);
+            var newest = new CommitVersion(path, meta, mapping);
             var free = free(newest.pages(), meta);
             var bolt = new Bolt(path, options, opened, newest, new Freelist(free));
             // A process that was killed, or whose sync failed, leaves a meta page to be read that is perhaps not on the
@@ -102,7 +103,7 @@ public final class Bolt implements Closeable {
     /// The pages that nothing leads to. A list in the file is not asked which they are: one that named a page
     /// in use would cost what is in it.
     private static BitSet free(Pages pages, Meta meta) throws CorruptionException {
-        var free = Reachable.free(pages, meta.root());
+        var free = ReachablePages.free(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
             // The list itself is in use until the next commit gives it up.
             int list = (int) FreelistPage.require(pages, meta.freelist());
@@ -123,7 +124,7 @@ public final class Bolt implements Closeable {
         var opened = new OpenFile(disk.open(path, OpenMode.READ));
         try {
             var meta = soundMeta(opened, path);
-            return new ReadTx(new Version(path, meta, Mapping.of(opened, meta.bytes())));
+            return new ReadTx(new CommitVersion(path, meta, Mapping.of(opened, meta.bytes())));
         } finally {
             // The mapping has a use of its own.
             opened.release();
@@ -197,10 +198,10 @@ public final class Bolt implements Closeable {
     private boolean isTooLong() throws IOException {
         var meta = newest.meta();
         long highWater = meta.highWater();
-        return sweep.mayCut()
-                && (highWater - freelist.freeTail(highWater) >= sweep.leastCut(meta.pageSize())
-                        || length.isBeyond(bytesSeen())
-                        || sweep.isDue(meta, freelist.freePages()));
+        return pageRelocator.mayCut()
+                && (highWater - freelist.freeTail(highWater) >= pageRelocator.leastCut(meta.pageSize())
+                        || fileLength.isBeyond(bytesSeen())
+                        || pageRelocator.isDue(meta, freelist.freePages()));
     }
 
     /// Bytes that somebody may read: all of what a version can see, a copy of it also reads what is free.
@@ -244,10 +245,10 @@ public final class Bolt implements Closeable {
         Mapping mapping = null;
         var progress = Progress.NOTHING_SYNCED;
         try {
-            length.cut(bytesSeen());
+            fileLength.cut(bytesSeen());
             Runnable moved = () -> {};
-            if (sweep.isDue(base.meta(), freelist.freePages())) {
-                moved = sweep.move(tx, freelist);
+            if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
+                moved = pageRelocator.move(tx, freelist);
             }
             var meta = layOut(tx, spill);
             mapping = mappingFor(meta);
@@ -258,8 +259,8 @@ public final class Bolt implements Closeable {
             file.file().sync();
             spill.settle(meta.txid());
             moved.run();
-            length.committed(base.meta());
-            publish(new Version(path, meta, mapping));
+            fileLength.committed(base.meta());
+            publish(new CommitVersion(path, meta, mapping));
             progress = Progress.DONE;
         } catch (IOException e) {
             if (progress == Progress.UNKNOWN) {
@@ -304,15 +305,15 @@ public final class Bolt implements Closeable {
             case STORED -> spill.writeFreelist();
             case NOT_STORED -> Meta.NO_FREELIST;
         };
-        if (sweep.mayCut()) {
-            spill.lowerHighWater(sweep.leastCut(old.pageSize()));
+        if (pageRelocator.mayCut()) {
+            spill.lowerHighWater(pageRelocator.leastCut(old.pageSize()));
         }
         return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid());
     }
 
     /// A use of a mapping that reaches to the end of this commit, in a file that is long enough for it.
     private Mapping mappingFor(Meta meta) throws IOException {
-        long size = length.reach(meta.bytes());
+        long size = fileLength.reach(meta.bytes());
         // A mapping may be longer than the file, as long as nobody reads there; what is added to the file shows in it.
         return meta.bytes() <= newest.pages().map().byteSize()
                 ? newest.mapping().retain()
@@ -325,7 +326,7 @@ public final class Bolt implements Closeable {
         file.file().write(page, meta.txid() % 2 * meta.pageSize());
     }
 
-    private void publish(Version version) {
+    private void publish(CommitVersion version) {
         var replaced = newest;
         newest = version;
         older.addLast(replaced);
@@ -334,7 +335,7 @@ public final class Bolt implements Closeable {
     }
 
     /// For a [WriteTx] that is over.
-    void end(Version base) {
+    void end(CommitVersion base) {
         base.release();
         writersPlace.release();
     }

@@ -3,8 +3,8 @@ package dev.cetera.bolt;
 /// How a bolt file is made and written.
 ///
 /// @param pageSize bytes, a power of two from 1024 to 65536; only for a new file, an old one keeps its own
-public record BoltOptions(int pageSize, FreelistForm freelist, Shrinking shrinking) {
-    public static final BoltOptions DEFAULTS = new BoltOptions(4096, FreelistForm.NOT_STORED, Shrinking.NEVER);
+public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinking) {
+    public static final BoltOptions DEFAULTS = new BoltOptions(4096, FreelistForm.NOT_STORED, ShrinkPolicy.NEVER);
 
     public BoltOptions {
         if (pageSize < 1024 || pageSize > 65536 || Integer.bitCount(pageSize) != 1) {
@@ -20,7 +20,7 @@ public record BoltOptions(int pageSize, FreelistForm freelist, Shrinking shrinki
         return new BoltOptions(pageSize, form, shrinking);
     }
 
-    public BoltOptions withShrinking(Shrinking how) {
+    public BoltOptions withShrinking(ShrinkPolicy how) {
         return new BoltOptions(pageSize, freelist, how);
     }
 }

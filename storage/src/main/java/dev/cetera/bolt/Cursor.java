@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Walks the keys of one bucket in order. Confined to one thread at a time. Valid as long as its transaction
 /// is open and, in a [WriteTx], its bucket unchanged.
 public final class Cursor {
-    private enum Place {
+    private enum Position {
         BEFORE_FIRST,
         ON_KEY,
         AFTER_LAST
@@ -27,7 +27,7 @@ public final class Cursor {
 
     private int[] index = new int[4];
     private int depth;
-    private Place place = Place.BEFORE_FIRST;
+    private Position position = Position.BEFORE_FIRST;
 
     Cursor(Elements root, Pages pages) {
         this.root = root;
@@ -83,7 +83,7 @@ public final class Cursor {
 
     /// Moves on; false at the end, where the cursor has no key. From before the first key this is [#first].
     public boolean next() throws CorruptionException {
-        return switch (place) {
+        return switch (position) {
             case BEFORE_FIRST -> first();
             case AFTER_LAST -> false;
             case ON_KEY -> {
@@ -96,7 +96,7 @@ public final class Cursor {
     /// Moves back; false at the beginning, where the cursor has no key. From behind the last key this is
     /// [#last].
     public boolean prev() throws CorruptionException {
-        return switch (place) {
+        return switch (position) {
             case BEFORE_FIRST -> false;
             case AFTER_LAST -> last();
             case ON_KEY -> {
@@ -128,7 +128,7 @@ public final class Cursor {
     }
 
     private Elements leaf() {
-        if (place != Place.ON_KEY) {
+        if (position != Position.ON_KEY) {
             throw new IllegalStateException("the cursor is on no key");
         }
         return path[depth - 1];
@@ -158,7 +158,7 @@ public final class Cursor {
         while (outside()) {
             depth--;
             if (depth == 0) {
-                place = direction == Direction.UP ? Place.AFTER_LAST : Place.BEFORE_FIRST;
+                position = direction == Direction.UP ? Position.AFTER_LAST : Position.BEFORE_FIRST;
                 return false;
             }
             index[depth - 1] += direction == Direction.UP ? 1 : -1;
@@ -166,7 +166,7 @@ public final class Cursor {
                 descend(direction);
             }
         }
-        place = Place.ON_KEY;
+        position = Position.ON_KEY;
         return true;
     }
 

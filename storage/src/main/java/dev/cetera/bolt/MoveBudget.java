@@ -2,7 +2,7 @@ package dev.cetera.bolt;
 
 import org.jspecify.annotations.Nullable;
 
-/// Which pages one commit of a [Sweep] moves, and how many. Confined.
+/// Which pages one commit of a [PageRelocator] moves, and how many. Confined.
 final class MoveBudget {
     /// In root and branch pages: some 300 of these, which perhaps come from the disk.
     private static final int MOST_LOOKS = 1 << 15;

@@ -45,11 +45,11 @@ final class Page implements Elements {
     private final long offset;
     private final long bytes;
     private final boolean leaf;
-    private final Place place;
+    private final Location location;
     private final int count;
 
     /// Where a page lies.
-    enum Place {
+    enum Location {
         FILE,
         /// In the value of a bucket; it has no buckets itself.
         INLINE
@@ -57,14 +57,14 @@ final class Page implements Elements {
 
     /// @param offset where its header begins in the mapping
     /// @param bytes its length with all overflow pages, at least a header
-    Page(Pages pages, MemorySegment map, long offset, long bytes, boolean leaf, Place place)
+    Page(Pages pages, MemorySegment map, long offset, long bytes, boolean leaf, Location location)
             throws CorruptionException {
         this.pages = pages;
         this.map = map;
         this.offset = offset;
         this.bytes = bytes;
         this.leaf = leaf;
-        this.place = place;
+        this.location = location;
         this.count = map.get(SHORT, offset + 10) & 0xffff;
         if (HEADER + (long) count * ELEMENT > bytes) {
             throw pages.corrupt(offset, count + " elements do not fit in the page");
@@ -191,7 +191,7 @@ final class Page implements Elements {
     Page bucket(int i) throws CorruptionException {
         long header = keyOffset(i) + keyLength(i);
         int length = valueLength(i);
-        if (place == Place.INLINE) {
+        if (location == Location.INLINE) {
             throw pages.corrupt(header, "a bucket in an inline bucket");
         }
         if (length < BUCKET_HEADER) {
@@ -205,7 +205,7 @@ final class Page implements Elements {
         if (length < BUCKET_HEADER + HEADER || (map.get(SHORT, inline + 8) & 0xffff) != LEAF) {
             throw pages.corrupt(header, "an inline bucket without a leaf page");
         }
-        return new Page(pages, map, inline, length - BUCKET_HEADER, true, Place.INLINE);
+        return new Page(pages, map, inline, length - BUCKET_HEADER, true, Location.INLINE);
     }
 
     /// The sequence number in that bucket's header.

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 /// complete only when the last one is closed. Pages it sees are not reused, so one that stays open for long
 /// makes the file grow.
 public final class ReadTx implements Tx, Closeable {
-    private final Version version;
+    private final CommitVersion version;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /// Takes over one use of the version.
-    ReadTx(Version version) {
+    ReadTx(CommitVersion version) {
         this.version = version;
     }
 
@@ -41,7 +41,7 @@ public final class ReadTx implements Tx, Closeable {
     }
 
     /// Where the bucket of that name begins. At the top there are buckets alone.
-    static @Nullable Page bucketRoot(Version version, byte[] name) throws CorruptionException {
+    static @Nullable Page bucketRoot(CommitVersion version, byte[] name) throws CorruptionException {
         var pages = version.pages();
         var leaf = (Page) Elements.leaf(pages.page(version.meta().root()), pages, name);
         int i = leaf.find(name);
@@ -58,7 +58,7 @@ public final class ReadTx implements Tx, Closeable {
     }
 
     /// Of names that do not rise some could be listed but not found.
-    static List<byte[]> bucketNames(Version version) throws CorruptionException {
+    static List<byte[]> bucketNames(CommitVersion version) throws CorruptionException {
         var names = new ArrayList<byte[]>();
         var pages = version.pages();
         var cursor = new Cursor(pages.page(version.meta().root()), pages);

@@ -77,21 +77,21 @@ final class Tree {
     /// @param from the key at whose page to begin
     /// @return the key to go on at with another budget, null when the end of the tree was reached
     byte @Nullable [] moveFrom(byte[] from, MoveBudget budget) throws CorruptionException {
-        var distant = new DistantPages(pages, budget);
+        var distant = new TailPageFinder(pages, budget);
         distant.search(root, from);
-        for (var place : distant.found()) {
-            load(place);
+        for (var pagePath : distant.found()) {
+            load(pagePath);
         }
         return distant.next();
     }
 
     /// Makes nodes of the pages on the way to that place.
-    private void load(DistantPages.Place place) throws CorruptionException {
+    private void load(TailPageFinder.PagePath pagePath) throws CorruptionException {
         changed = true;
         var at = Node.load(root, origin);
         root = at;
-        for (int depth = 0; depth < place.depth() && at instanceof BranchNode branch; depth++) {
-            at = branch.load(branch.towards(place.key()), pages);
+        for (int depth = 0; depth < pagePath.depth() && at instanceof BranchNode branch; depth++) {
+            at = branch.load(branch.towards(pagePath.key()), pages);
         }
     }
 

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /// [#rollback]; until then no other can begin.
 public final class WriteTx implements Tx, AutoCloseable {
     private final Bolt bolt;
-    private final Version base;
+    private final CommitVersion base;
     private final TreeMap<byte[], BucketWriter> writers = new TreeMap<>(Arrays::compareUnsigned);
     private @Nullable Tree top;
     private boolean open = true;
 
     /// Takes over one use of the version.
-    WriteTx(Bolt bolt, Version base) {
+    WriteTx(Bolt bolt, CommitVersion base) {
         this.bolt = bolt;
         this.base = base;
     }
@@ -31,7 +31,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         }
     }
 
-    Version base() {
+    CommitVersion base() {
         return base;
     }
 

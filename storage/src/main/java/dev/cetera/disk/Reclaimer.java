@@ -37,14 +37,14 @@ public final class Reclaimer implements Closeable {
     /// A deleted file, and how long it still is.
     ///
     /// @param forGood whether its directory has been synced since
-    private record Held(int fd, Path path, long bytes, boolean forGood) {}
+    private record DeletedFile(int fd, Path path, long bytes, boolean forGood) {}
 
     private final Executor afterPause;
     private final ToLongFunction<Path> freeBytesIn;
     private final Consumer<IOException> failed;
 
     @GuardedBy("this")
-    private final ArrayDeque<Held> waiting = new ArrayDeque<>();
+    private final ArrayDeque<DeletedFile> waiting = new ArrayDeque<>();
 
     /// Whether a step is due or under way.
     @GuardedBy("this")
@@ -82,7 +82,7 @@ public final class Reclaimer implements Closeable {
     private void closeOrHold(int fd, Path path) throws IOException {
         boolean held = false;
         try {
-            var file = new Held(fd, path, Posix.size(fd, path), false);
+            var file = new DeletedFile(fd, path, Posix.size(fd, path), false);
             held = file.bytes > SMALL_BYTES
                     && hasRoomFor(file)
                     && Posix.isNameless(fd)
@@ -98,19 +98,19 @@ public final class Reclaimer implements Closeable {
     }
 
     /// Beside those that wait.
-    private boolean hasRoomFor(Held file) {
+    private boolean hasRoomFor(DeletedFile file) {
         return file.bytes + waitingBytes() <= freeBytesIn.applyAsLong(directoryOf(file)) / ROOM_FACTOR;
     }
 
-    private static Path directoryOf(Held file) {
+    private static Path directoryOf(DeletedFile file) {
         return file.path.toAbsolutePath().resolveSibling("");
     }
 
     private synchronized long waitingBytes() {
-        return waiting.stream().mapToLong(Held::bytes).sum();
+        return waiting.stream().mapToLong(DeletedFile::bytes).sum();
     }
 
-    private synchronized boolean hold(Held file) {
+    private synchronized boolean hold(DeletedFile file) {
         if (closed || !(working || stepLater())) {
             return false;
         }
@@ -129,7 +129,7 @@ public final class Reclaimer implements Closeable {
         return working;
     }
 
-    private synchronized @Nullable Held next() {
+    private synchronized @Nullable DeletedFile next() {
         return waiting.poll();
     }
 
@@ -151,7 +151,7 @@ public final class Reclaimer implements Closeable {
         }
     }
 
-    private void cut(Held file) {
+    private void cut(DeletedFile file) {
         long left = file.bytes - Math.max(STEP_BYTES, (file.bytes + waitingBytes()) / MOST_STEPS);
         try {
             if (left > 0) {
@@ -159,7 +159,7 @@ public final class Reclaimer implements Closeable {
                     Posix.syncDirectory(directoryOf(file));
                 }
                 Posix.truncate(file.fd, left, file.path);
-                if (putBack(new Held(file.fd, file.path, left, true))) {
+                if (putBack(new DeletedFile(file.fd, file.path, left, true))) {
                     return;
                 }
             }
@@ -169,7 +169,7 @@ public final class Reclaimer implements Closeable {
         free(file);
     }
 
-    private synchronized boolean putBack(Held file) {
+    private synchronized boolean putBack(DeletedFile file) {
         if (!closed) {
             waiting.addFirst(file);
         }
@@ -188,7 +188,7 @@ public final class Reclaimer implements Closeable {
         }
     }
 
-    private void free(Held file) {
+    private void free(DeletedFile file) {
         try {
             Posix.close(file.fd, file.path);
         } catch (IOException e) {

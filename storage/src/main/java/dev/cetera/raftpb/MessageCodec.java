@@ -24,7 +24,7 @@ public final class MessageCodec {
     /// What bytes turned out to be.
     public sealed interface Decoded {
         /// A message for raft.
-        record Said(Message message) implements Decoded {}
+        record RaftMessage(Message message) implements Decoded {}
 
         /// Only tells that the connection lives: a heartbeat from nobody to nobody.
         record LinkHeartbeat() implements Decoded {}
@@ -39,16 +39,16 @@ public final class MessageCodec {
     ///
     /// @throws ArithmeticException beyond 2 GiB
     public static int size(Message message) {
-        return MessageWire.of(message).size();
+        return MessageEncoder.of(message).size();
     }
 
     /// Writes a message; `into` has room for [#size] bytes.
     public static void encode(Message message, ByteBuffer into) {
-        MessageWire.of(message).write(into);
+        MessageEncoder.of(message).write(into);
     }
 
     public static byte[] encode(Message message) {
-        var wire = MessageWire.of(message);
+        var wire = MessageEncoder.of(message);
         var bytes = ByteBuffer.allocate(wire.size());
         wire.write(bytes);
         return bytes.array();
@@ -61,12 +61,12 @@ public final class MessageCodec {
 
     /// The bytes that [#encode(Entry, ByteBuffer)] will write.
     public static int size(Entry entry) {
-        return MessageWire.size(entry);
+        return MessageEncoder.size(entry);
     }
 
     /// Writes an entry alone; `into` has room for [#size(Entry)] bytes.
     public static void encode(Entry entry, ByteBuffer into) {
-        MessageWire.write(entry, into);
+        MessageEncoder.write(entry, into);
     }
 
     public static Decoded decode(byte[] bytes) throws MalformedException {
@@ -74,13 +74,13 @@ public final class MessageCodec {
     }
 
     public static Decoded decode(byte[] bytes, int offset, int length) throws MalformedException {
-        return new MessageReading(new ProtoReader("Message", bytes, offset, length)).result();
+        return new MessageDecoder(new ProtoReader("Message", bytes, offset, length)).result();
     }
 
     /// Refuses entries that can't stand in one log behind `prevIndex` and `prevTerm`, as a leader of `term`
     /// has it. For those whose frames carry entries without a message around them.
     public static void checkSequence(long term, long prevTerm, long prevIndex, List<Entry> entries)
             throws MalformedException {
-        MessageReading.checkSequence(term, prevTerm, prevIndex, entries);
+        MessageDecoder.checkSequence(term, prevTerm, prevIndex, entries);
     }
 }

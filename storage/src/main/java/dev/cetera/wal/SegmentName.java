@@ -29,7 +29,7 @@ record SegmentName(long sequence, long index) {
     }
 
     /// All segments of a directory, oldest first, at least one.
-    static List<SegmentName> all(Disk disk, Path dir, RepairLog log) throws IOException {
+    static List<SegmentName> all(Disk disk, Path dir, RepairLogger log) throws IOException {
         var segments = new ArrayList<SegmentName>();
         for (var name : disk.list(dir)) {
             var segment = parse(name);

@@ -19,7 +19,7 @@ final class TailRepair {
     /// its last good record; both are durable on return.
     ///
     /// @return false when what is wrong there is not a torn end
-    static boolean repair(Disk disk, Path dir, RepairLog log) throws IOException {
+    static boolean repair(Disk disk, Path dir, RepairLogger log) throws IOException {
         var path =
                 dir.resolve(SegmentName.all(disk, dir, (_, _) -> {}).getLast().toString());
         try (var file = Segment.openLocked(disk, path, OpenMode.WRITE)) {

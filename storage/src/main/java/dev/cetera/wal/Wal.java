@@ -107,7 +107,7 @@ public final class Wal implements Closeable {
     }
 
     /// Opens a log with [WalOptions#DEFAULTS]; see the other form.
-    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLog log) throws IOException {
+    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log) throws IOException {
         return open(disk, dir, start, log, WalOptions.DEFAULTS);
     }
 
@@ -118,7 +118,7 @@ public final class Wal implements Closeable {
     /// @throws dev.cetera.disk.CorruptionException when it does not hold what it must
     /// @throws IOException "open wal error: ..." when another process has it open, or no segment covers
     ///     `start`
-    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLog log, WalOptions options)
+    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options)
             throws IOException {
         return WalDirectory.open(disk, dir, start, log, options);
     }

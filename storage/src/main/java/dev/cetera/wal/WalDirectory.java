@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class WalDirectory {
     private static final int REWRITE_BYTES = 1 << 20;
 
-    private static final RepairLog QUIET = (_, _) -> {};
+    private static final RepairLogger QUIET = (_, _) -> {};
 
     private WalDirectory() {}
 
@@ -66,7 +66,7 @@ final class WalDirectory {
         }
     }
 
-    static Wal.Opened open(Disk disk, Path dir, Wal.SnapshotMark start, RepairLog log, WalOptions options)
+    static Wal.Opened open(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options)
             throws IOException {
         var opened = openOnce(disk, dir, start, log, options);
         if (opened == null) {
@@ -146,7 +146,7 @@ final class WalDirectory {
 
     /// One attempt to open for writing; null when the log has a torn end.
     private static Wal.@Nullable Opened openOnce(
-            Disk disk, Path dir, Wal.SnapshotMark start, RepairLog log, WalOptions options) throws IOException {
+            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options) throws IOException {
         var held = new ArrayList<Segment>();
         boolean usable = false;
         try {
@@ -182,7 +182,7 @@ final class WalDirectory {
         }
     }
 
-    private static void lock(Disk disk, Path dir, Wal.SnapshotMark start, RepairLog log, List<Segment> held)
+    private static void lock(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, List<Segment> held)
             throws IOException {
         try {
             for (var name : SegmentName.from(start.index(), SegmentName.all(disk, dir, log))) {

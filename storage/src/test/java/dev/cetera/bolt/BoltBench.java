@@ -1,6 +1,6 @@
 package dev.cetera.bolt;
 
-import dev.cetera.disk.HastyDisk;
+import dev.cetera.disk.NoSyncDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -33,7 +33,7 @@ public class BoltBench {
     private static final byte[] BUCKET = {'k', 'e', 'y'};
     private static final int REVISION_BYTES = 17;
 
-    private HastyDisk disk;
+    private NoSyncDisk disk;
     private Bolt bolt;
     private final byte[] value = new byte[VALUE_BYTES];
     private final Random random = new Random(1);
@@ -45,7 +45,7 @@ public class BoltBench {
 
     @Setup
     public void open() throws IOException {
-        disk = new HastyDisk();
+        disk = new NoSyncDisk();
         bolt = Bolt.open(disk, disk.directory().resolve("db"), BoltOptions.DEFAULTS);
         random.nextBytes(value);
         try (var tx = bolt.write()) {

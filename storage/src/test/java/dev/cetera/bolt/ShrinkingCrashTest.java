@@ -34,12 +34,12 @@ class ShrinkingCrashTest {
 
         Run(long seed) throws IOException {
             random = new Random(seed);
-            var shrinking = new Shrinking(4096, 0.1, 1024L * random.nextInt(1, 12), 1024L * random.nextInt(8, 100));
+            var shrinking = new ShrinkPolicy(4096, 0.1, 1024L * random.nextInt(1, 12), 1024L * random.nextInt(8, 100));
             options = new BoltOptions(1024, BoltModel.anyForm(random), shrinking);
             disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             after = new BoltModel();
-            try (var bolt = Bolt.open(disk, FILE, options.withShrinking(Shrinking.NEVER))) {
+            try (var bolt = Bolt.open(disk, FILE, options.withShrinking(ShrinkPolicy.NEVER))) {
                 for (int i = 0; i < 12; i++) {
                     change(bolt, 4);
                 }

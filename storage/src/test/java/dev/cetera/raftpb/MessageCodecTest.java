@@ -8,9 +8,9 @@ import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
-import dev.cetera.raft.Message.Ballot;
 import dev.cetera.raft.Message.Campaign;
 import dev.cetera.raft.Message.Payload;
+import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MessageCodec.Decoded;
@@ -36,7 +36,7 @@ final class MessageCodecTest {
     }
 
     private static Message decoded(String text) throws MalformedException {
-        return ((Decoded.Said) MessageCodec.decode(hex(text))).message();
+        return ((Decoded.RaftMessage) MessageCodec.decode(hex(text))).message();
     }
 
     /// Both ways; records with byte strings in them have no equality, so the way back is compared as bytes.
@@ -66,10 +66,10 @@ final class MessageCodecTest {
                 .isEqualTo(new Message.VoteRequest(TO, FROM, 2, Campaign.PRE_VOTE, 1, 3));
         assertCaptured(
                 "0812" + IDS + "2002 2800 3000 4000" + EMPTY + "5000 5800",
-                new Message.VoteReply(TO, FROM, 2, Ballot.PRE_VOTE, true));
+                new Message.VoteReply(TO, FROM, 2, VoteKind.PRE_VOTE, true));
         assertCaptured(
                 "0806" + IDS + "2002 2800 3000 4000" + EMPTY + "5001 5800",
-                new Message.VoteReply(TO, FROM, 2, Ballot.VOTE, false));
+                new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, false));
     }
 
     @Test
@@ -146,8 +146,8 @@ final class MessageCodecTest {
     void fieldsOfLaterReleasesAreSkipped() throws MalformedException {
         // 3.6 has a vote (13) and responses (14), and no snapshot when there is none.
         assertThat(decoded("0806" + IDS + "2002 2800 3000 4000 5000 5800 6805 72020800"))
-                .isEqualTo(new Message.VoteReply(TO, FROM, 2, Ballot.VOTE, true));
-        assertThat(decoded("0806" + IDS + "2002")).isEqualTo(new Message.VoteReply(TO, FROM, 2, Ballot.VOTE, true));
+                .isEqualTo(new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, true));
+        assertThat(decoded("0806" + IDS + "2002")).isEqualTo(new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, true));
     }
 
     @ParameterizedTest
@@ -224,7 +224,7 @@ final class MessageCodecTest {
     void goodChangesPass() throws MalformedException {
         var change = RaftCodec.encode(new ConfChange(1, ConfChange.Type.ADD_NODE, TO, Entry.NO_DATA));
         var propose = new Message.Propose(TO, FROM, List.of(new Payload(EntryType.CONF_CHANGE, change)));
-        var back = (Decoded.Said) MessageCodec.decode(MessageCodec.encode(propose));
+        var back = (Decoded.RaftMessage) MessageCodec.decode(MessageCodec.encode(propose));
         assertThat(back.message()).isInstanceOf(Message.Propose.class);
     }
 }

@@ -6,9 +6,9 @@ import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
-import dev.cetera.raft.Message.Ballot;
 import dev.cetera.raft.Message.Campaign;
 import dev.cetera.raft.Message.Payload;
+import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MessageCodec.Decoded;
@@ -50,7 +50,7 @@ final class MessageFuzzTest {
             case 3 -> new Message.AppendRejected(to, from, term, index, random.nextInt(1000), random.nextLong(term));
             case 4 ->
                 new Message.VoteRequest(to, from, term, pick(random, Campaign.values()), random.nextLong(term), index);
-            case 5 -> new Message.VoteReply(to, from, term, pick(random, Ballot.values()), random.nextBoolean());
+            case 5 -> new Message.VoteReply(to, from, term, pick(random, VoteKind.values()), random.nextBoolean());
             case 6 -> {
                 var conf = ConfState.of(List.of(to, from));
                 var meta = new SnapshotMeta(1 + index, term, conf);
@@ -83,7 +83,7 @@ final class MessageFuzzTest {
             var message = sample(round % TYPES, random);
             byte[] bytes = MessageCodec.encode(message);
             assertThat(MessageCodec.size(message)).isEqualTo(bytes.length);
-            var back = ((Decoded.Said) MessageCodec.decode(bytes)).message();
+            var back = ((Decoded.RaftMessage) MessageCodec.decode(bytes)).message();
             assertThat(back).hasSameClassAs(message);
             assertThat(MessageCodec.encode(back)).isEqualTo(bytes);
         }
@@ -97,10 +97,10 @@ final class MessageFuzzTest {
             byte[] bytes = MessageCodec.encode(sample(round % TYPES, random));
             byte[] damaged = damage(bytes, random);
             try {
-                if (MessageCodec.decode(damaged) instanceof Decoded.Said(Message message)) {
+                if (MessageCodec.decode(damaged) instanceof Decoded.RaftMessage(Message message)) {
                     // What came out is a message that could be: it can be written and read again.
                     assertThat(MessageCodec.decode(MessageCodec.encode(message)))
-                            .isInstanceOf(Decoded.Said.class);
+                            .isInstanceOf(Decoded.RaftMessage.class);
                 }
             } catch (MalformedException expected) {
                 refused++;

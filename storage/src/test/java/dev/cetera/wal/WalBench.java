@@ -1,7 +1,7 @@
 package dev.cetera.wal;
 
 import dev.cetera.disk.Disk;
-import dev.cetera.disk.HastyDisk;
+import dev.cetera.disk.NoSyncDisk;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
@@ -36,7 +36,7 @@ public class WalBench {
     /// Between two looks for segments that can go.
     private static final long TIDY_ENTRIES = 1 << 16;
 
-    private HastyDisk disk;
+    private NoSyncDisk disk;
     private Wal wal;
     private Wal syncedWal;
     private final byte[] data = new byte[ENTRY_BYTES];
@@ -45,7 +45,7 @@ public class WalBench {
 
     @Setup
     public void open() throws IOException {
-        disk = new HastyDisk();
+        disk = new NoSyncDisk();
         wal = Wal.create(disk, disk.directory().resolve("wal"), new Wal.Metadata(1, 2));
         syncedWal = Wal.create(Disk.real(), disk.directory().resolve("synced"), new Wal.Metadata(1, 2));
         new Random(1).nextBytes(data);

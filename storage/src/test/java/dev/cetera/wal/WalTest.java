@@ -34,7 +34,7 @@ class WalTest {
     private static final Path DIR = MEMBER.resolve("wal");
     private static final Metadata METADATA = new Metadata(1, 2);
     private static final WalOptions SMALL = new WalOptions(1024);
-    private static final RepairLog QUIET = (_, _) -> {};
+    private static final RepairLogger QUIET = (_, _) -> {};
 
     private final FakeDisk disk = newDisk();
 

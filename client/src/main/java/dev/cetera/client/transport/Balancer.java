@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Takes turns over the endpoints that are connected. Shared: the list is replaced as a whole.
 final class Balancer {
-    private final Function<Address, Endpoint> maker;
+    private final Function<EndpointAddress, Endpoint> maker;
     private final Executor executor;
     private final AtomicInteger turn = new AtomicInteger();
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
@@ -27,7 +27,7 @@ final class Balancer {
 
     private volatile boolean closed;
 
-    Balancer(Function<Address, Endpoint> maker, Executor executor) {
+    Balancer(Function<EndpointAddress, Endpoint> maker, Executor executor) {
         this.maker = maker;
         this.executor = executor;
     }
@@ -42,21 +42,21 @@ final class Balancer {
     }
 
     /// Endpoints that stay keep their connection. If one can't be made, all is as it was.
-    void update(List<Address> addresses) {
+    void update(List<EndpointAddress> addresses) {
         updating.lock();
         try {
             if (closed) {
                 return;
             }
-            var old = new HashMap<Address, Endpoint>();
+            var old = new HashMap<EndpointAddress, Endpoint>();
             endpoints.forEach(endpoint -> old.put(endpoint.address(), endpoint));
             var all = new ArrayList<Endpoint>();
             var fresh = new ArrayList<Endpoint>();
             try {
-                for (var address : addresses.stream().distinct().toList()) {
-                    var known = old.remove(address);
+                for (var endpointAddress : addresses.stream().distinct().toList()) {
+                    var known = old.remove(endpointAddress);
                     if (known == null) {
-                        known = maker.apply(address);
+                        known = maker.apply(endpointAddress);
                         fresh.add(known);
                     }
                     all.add(known);

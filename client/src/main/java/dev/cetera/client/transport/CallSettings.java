@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param timeout null for none
 /// @param metadata goes with the request
-/// @param endpoint the one to ask, as [Address#text]; null for any
+/// @param endpoint the one to ask, as [EndpointAddress#text]; null for any
 public record CallSettings(
         @Nullable Duration timeout,
         Map<String, String> metadata,

@@ -47,13 +47,13 @@ final class ChannelFactory {
     private static final int BETWEEN_QUESTIONS_SECONDS = 5;
     private static final int UNANSWERED_QUESTIONS = 3;
 
-    private final Settings settings;
+    private final TransportConfig transportConfig;
     private final @Nullable SslContext ssl;
     private final EventLoopGroup loops;
 
-    ChannelFactory(Settings settings) {
-        this.settings = settings;
-        this.ssl = settings.security() == null ? null : sslContext(settings.security());
+    ChannelFactory(TransportConfig transportConfig) {
+        this.transportConfig = transportConfig;
+        this.ssl = transportConfig.security() == null ? null : sslContext(transportConfig.security());
         // Last, as nobody would close them if anything failed after it.
         this.loops = new MultiThreadIoEventLoopGroup(
                 Math.min(MOST_LOOPS, Runtime.getRuntime().availableProcessors()),
@@ -61,36 +61,36 @@ final class ChannelFactory {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
-    ManagedChannel connect(Address address) {
+    ManagedChannel connect(EndpointAddress endpointAddress) {
         NettyChannelBuilder builder;
-        if (address.isSocketFile()) {
+        if (endpointAddress.isSocketFile()) {
             if (!Epoll.isAvailable()) {
                 throw new IllegalArgumentException("unix:// endpoints require Linux");
             }
-            builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(address.host()))
+            builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(endpointAddress.host()))
                     .channelType(EpollDomainSocketChannel.class, DomainSocketAddress.class)
-                    .overrideAuthority(address.authority());
+                    .overrideAuthority(endpointAddress.authority());
         } else if (Epoll.isAvailable()) {
-            builder = toHost(address)
+            builder = toHost(endpointAddress)
                     .channelType(EpollSocketChannel.class, InetSocketAddress.class)
                     .withOption(EpollChannelOption.TCP_KEEPIDLE, SILENCE_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPINTVL, BETWEEN_QUESTIONS_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPCNT, UNANSWERED_QUESTIONS);
         } else {
-            builder = toHost(address).channelType(NioSocketChannel.class, InetSocketAddress.class);
+            builder = toHost(endpointAddress).channelType(NioSocketChannel.class, InetSocketAddress.class);
         }
-        var security = security(address);
+        var security = security(endpointAddress);
         if (security != null) {
             builder.sslContext(security).negotiationType(NegotiationType.TLS);
         } else {
             builder.usePlaintext();
         }
-        if (settings.serverName() != null) {
-            builder.overrideAuthority(settings.serverName());
+        if (transportConfig.serverName() != null) {
+            builder.overrideAuthority(transportConfig.serverName());
         }
         return builder.eventLoopGroup(loops)
-                .executor(settings.executor())
-                .maxInboundMessageSize(settings.maxReceiveBytes())
+                .executor(transportConfig.executor())
+                .maxInboundMessageSize(transportConfig.maxReceiveBytes())
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .flowControlWindow(WINDOW_BYTES)
                 .idleTimeout(365, TimeUnit.DAYS)
@@ -102,15 +102,15 @@ final class ChannelFactory {
     /// gRPC doesn't look for hosts whose names are none by the rules for URIs, such as those with an underscore
     /// that Docker Compose gives.
     @SuppressWarnings("deprecation") // there is no other way to have a resolver for one channel alone
-    private NettyChannelBuilder toHost(Address address) {
-        if (URI.create("//" + address.authority()).getHost() != null) {
-            return NettyChannelBuilder.forAddress(address.host(), address.port());
+    private NettyChannelBuilder toHost(EndpointAddress endpointAddress) {
+        if (URI.create("//" + endpointAddress.authority()).getHost() != null) {
+            return NettyChannelBuilder.forAddress(endpointAddress.host(), endpointAddress.port());
         }
-        return NettyChannelBuilder.forTarget("host:///" + address.authority())
+        return NettyChannelBuilder.forTarget("host:///" + endpointAddress.authority())
                 .nameResolverFactory(new NameResolver.Factory() {
                     @Override
                     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-                        return new HostNameResolver(address, settings.executor());
+                        return new HostNameResolver(endpointAddress, transportConfig.executor());
                     }
 
                     @Override
@@ -133,12 +133,12 @@ final class ChannelFactory {
     }
 
     /// Null for cleartext, which an endpoint whose scheme asks for TLS never gets.
-    private @Nullable SslContext security(Address address) {
-        if (settings.scope() == Settings.Scope.ALL_BUT_HTTP && address.cleartext()) {
+    private @Nullable SslContext security(EndpointAddress endpointAddress) {
+        if (transportConfig.scope() == TransportConfig.Scope.ALL_BUT_HTTP && endpointAddress.cleartext()) {
             return null;
         }
-        return ssl == null && address.secure()
-                ? sslContext(Security.context(null, null, null, Security.Checks.ALL))
+        return ssl == null && endpointAddress.secure()
+                ? sslContext(TlsContexts.context(null, null, null, TlsContexts.Checks.ALL))
                 : ssl;
     }
 

@@ -39,10 +39,10 @@ final class Endpoint {
             .setResponseMarshaller(new OpaqueMarshaller())
             .build();
 
-    private final Address address;
-    private final Function<Address, ManagedChannel> connector;
+    private final EndpointAddress endpointAddress;
+    private final Function<EndpointAddress, ManagedChannel> connector;
     private final ScheduledExecutorService timer;
-    private final Settings settings;
+    private final TransportConfig transportConfig;
     private final Runnable whenReady;
 
     /// The user's own channel in place of one of ours; it is taken to be up, and never closed.
@@ -81,32 +81,32 @@ final class Endpoint {
     private volatile boolean asked;
 
     Endpoint(
-            Address address,
-            Function<Address, ManagedChannel> connector,
+            EndpointAddress endpointAddress,
+            Function<EndpointAddress, ManagedChannel> connector,
             ScheduledExecutorService timer,
-            Settings settings,
+            TransportConfig transportConfig,
             Runnable whenReady) {
-        this.address = address;
+        this.endpointAddress = endpointAddress;
         this.connector = connector;
         this.timer = timer;
-        this.settings = settings;
+        this.transportConfig = transportConfig;
         this.whenReady = whenReady;
-        this.channel = connector.apply(address);
+        this.channel = connector.apply(endpointAddress);
         this.given = null;
         this.options = CallOptions.DEFAULT;
     }
 
     Endpoint(
-            Address address,
+            EndpointAddress endpointAddress,
             Channel given,
             CallOptions options,
-            Function<Address, ManagedChannel> connector,
+            Function<EndpointAddress, ManagedChannel> connector,
             ScheduledExecutorService timer,
-            Settings settings) {
-        this.address = address;
+            TransportConfig transportConfig) {
+        this.endpointAddress = endpointAddress;
         this.connector = connector;
         this.timer = timer;
-        this.settings = settings;
+        this.transportConfig = transportConfig;
         this.whenReady = () -> {};
         this.given = given;
         this.options = options;
@@ -119,8 +119,8 @@ final class Endpoint {
             return;
         }
         follow(current());
-        if (settings.probing() != Settings.Probing.NONE) {
-            scheduleProbe(settings.probeInterval().toNanos());
+        if (transportConfig.probing() != TransportConfig.Probing.NONE) {
+            scheduleProbe(transportConfig.probeInterval().toNanos());
         }
     }
 
@@ -129,8 +129,8 @@ final class Endpoint {
         return options;
     }
 
-    Address address() {
-        return address;
+    EndpointAddress address() {
+        return endpointAddress;
     }
 
     boolean ready() {
@@ -166,7 +166,7 @@ final class Endpoint {
         if (given != null) {
             overGiven.add(whenClosed);
             if (isClosed()) {
-                settings.executor().execute(whenClosed);
+                transportConfig.executor().execute(whenClosed);
             }
         }
         boolean first = openCalls.getAndIncrement() == 0;
@@ -222,7 +222,7 @@ final class Endpoint {
         if (last != null) {
             last.shutdownNow();
         }
-        overGiven.forEach(settings.executor()::execute);
+        overGiven.forEach(transportConfig.executor()::execute);
     }
 
     /// Takes up the channel's state, now and whenever it changes.
@@ -291,9 +291,9 @@ final class Endpoint {
     }
 
     private void probe() {
-        long interval = settings.probeInterval().toNanos();
+        long interval = transportConfig.probeInterval().toNanos();
         long silent = System.nanoTime() - heardNanos;
-        boolean wanted = settings.probing() == Settings.Probing.ALL || openCalls.get() > 0 || asked;
+        boolean wanted = transportConfig.probing() == TransportConfig.Probing.ALL || openCalls.get() > 0 || asked;
         if (!ready || !wanted || silent < interval) {
             if (!isClosed()) {
                 scheduleProbe(ready && wanted ? interval - silent : interval);
@@ -303,7 +303,8 @@ final class Endpoint {
         var probed = current();
         var call = probed.newCall(
                 HEALTH,
-                CallOptions.DEFAULT.withDeadlineAfter(settings.probeTimeout().toNanos(), TimeUnit.NANOSECONDS));
+                CallOptions.DEFAULT.withDeadlineAfter(
+                        transportConfig.probeTimeout().toNanos(), TimeUnit.NANOSECONDS));
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -348,7 +349,7 @@ final class Endpoint {
             if (!closed && !retired && channel == hung) {
                 ready = false;
                 connection.incrementAndGet();
-                fresh = connector.apply(address);
+                fresh = connector.apply(endpointAddress);
                 channel = fresh;
                 asked = false;
             }

@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
 /// Resolves one host name, whatever its syntax. It resolves again on each refresh, which gRPC requests when a
 /// connection is lost or fails, since the host may have moved. Thread-safe: the listener is its only mutable state.
 final class HostNameResolver extends NameResolver {
-    private final Address address;
+    private final EndpointAddress endpointAddress;
     private final Executor mayWait;
     private volatile @Nullable Listener2 listener;
 
     /// @param mayWait runs what waits for an answer
-    HostNameResolver(Address address, Executor mayWait) {
-        this.address = address;
+    HostNameResolver(EndpointAddress endpointAddress, Executor mayWait) {
+        this.endpointAddress = endpointAddress;
         this.mayWait = mayWait;
     }
 
     @Override
     public String getServiceAuthority() {
-        return address.authority();
+        return endpointAddress.authority();
     }
 
     @Override
@@ -46,14 +46,14 @@ final class HostNameResolver extends NameResolver {
             return;
         }
         try {
-            var found = Arrays.stream(InetAddress.getAllByName(address.host()))
-                    .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, address.port())))
+            var found = Arrays.stream(InetAddress.getAllByName(endpointAddress.host()))
+                    .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, endpointAddress.port())))
                     .toList();
             told.onResult(ResolutionResult.newBuilder()
                     .setAddressesOrError(StatusOr.fromValue(found))
                     .build());
         } catch (UnknownHostException e) {
-            told.onError(Status.UNAVAILABLE.withDescription("no such host: " + address.host()));
+            told.onError(Status.UNAVAILABLE.withDescription("no such host: " + endpointAddress.host()));
         }
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// All connections of one client. Shared: every method may be called by any thread, and none waits.
 public final class Transport {
-    private final Settings settings;
+    private final TransportConfig transportConfig;
     private final ScheduledThreadPoolExecutor timer;
     private final ChannelFactory connector;
     private final Balancer balancer;
@@ -39,22 +39,22 @@ public final class Transport {
     /// What goes on after a pause, or only when the client is closed, with which the timer ends.
     private final Set<Runnable> pausing = ConcurrentHashMap.newKeySet();
 
-    public Transport(Settings settings) {
-        this(settings, timer());
+    public Transport(TransportConfig transportConfig) {
+        this(transportConfig, timer());
         try {
-            balancer.update(settings.endpoints());
+            balancer.update(transportConfig.endpoints());
         } catch (Throwable e) {
             close(); // as nobody else can
             throw e;
         }
     }
 
-    private Transport(Settings settings, ScheduledThreadPoolExecutor timer) {
-        this.settings = settings;
+    private Transport(TransportConfig transportConfig, ScheduledThreadPoolExecutor timer) {
+        this.transportConfig = transportConfig;
         this.timer = timer;
-        this.connector = new ChannelFactory(settings);
-        this.balancer = new Balancer(this::endpoint, settings.executor());
-        this.tokens = new AuthTokenCache(this::loginForAll, settings.executor());
+        this.connector = new ChannelFactory(transportConfig);
+        this.balancer = new Balancer(this::endpoint, transportConfig.executor());
+        this.tokens = new AuthTokenCache(this::loginForAll, transportConfig.executor());
     }
 
     private static ScheduledThreadPoolExecutor timer() {
@@ -69,9 +69,14 @@ public final class Transport {
 
     /// The same settings and limits for calls over a channel of the user's own, which closing leaves open.
     public Transport over(Channel channel, CallOptions options) {
-        var other = new Transport(settings, timer);
-        other.balancer.use(
-                new Endpoint(settings.endpoints().get(0), channel, options, other.connector::connect, timer, settings));
+        var other = new Transport(transportConfig, timer);
+        other.balancer.use(new Endpoint(
+                transportConfig.endpoints().get(0),
+                channel,
+                options,
+                other.connector::connect,
+                timer,
+                transportConfig));
         overOthers.add(other);
         if (closed()) {
             other.end();
@@ -79,12 +84,12 @@ public final class Transport {
         return other;
     }
 
-    private Endpoint endpoint(Address address) {
-        return new Endpoint(address, connector::connect, timer, settings, this::becameReady);
+    private Endpoint endpoint(EndpointAddress endpointAddress) {
+        return new Endpoint(endpointAddress, connector::connect, timer, transportConfig, this::becameReady);
     }
 
     private Endpoint other(String text) {
-        var made = endpoint(Address.parse(text));
+        var made = endpoint(EndpointAddress.parse(text));
         made.start();
         if (closed()) {
             made.close();
@@ -100,27 +105,27 @@ public final class Transport {
     public <Q, A, R> CompletableFuture<R> call(
             MethodDescriptor<Q, A> method,
             Q request,
-            Repeat repeat,
+            RetryPolicy retryPolicy,
             CallSettings call,
             Function<A, R> answer,
             Function<CallFailure, RuntimeException> words) {
-        return timed(method, request, repeat, call, (message, sentNanos) -> answer.apply(message), words);
+        return timed(method, request, retryPolicy, call, (message, sentNanos) -> answer.apply(message), words);
     }
 
     /// The same for a result that depends on when the request left.
     public <Q, A, R> CompletableFuture<R> timed(
             MethodDescriptor<Q, A> method,
             Q request,
-            Repeat repeat,
+            RetryPolicy retryPolicy,
             CallSettings call,
             TimedResponseMapper<A, R> answer,
             Function<CallFailure, RuntimeException> words) {
         var reply = new UnaryCallFuture<A, R>(answer, words);
         int size = request instanceof MessageLite message ? message.getSerializedSize() : 0;
-        if (size > settings.maxSendBytes()) {
-            reply.failed(MessageSizeErrors.tooLargeToSend(size, settings.maxSendBytes()));
+        if (size > transportConfig.maxSendBytes()) {
+            reply.failed(MessageSizeErrors.tooLargeToSend(size, transportConfig.maxSendBytes()));
         } else {
-            reply.start(new UnaryCall<>(this, method, request, repeat, call, reply));
+            reply.start(new UnaryCall<>(this, method, request, retryPolicy, call, reply));
         }
         return reply;
     }
@@ -153,7 +158,9 @@ public final class Transport {
 
     /// Logs in, if there is a login: done with the token, or with nothing if the cluster has no users.
     public CompletableFuture<String> authenticated() {
-        return settings.login() == null ? CompletableFuture.completedFuture(AuthTokenCache.NONE) : tokens.current(null);
+        return transportConfig.login() == null
+                ? CompletableFuture.completedFuture(AuthTokenCache.NONE)
+                : tokens.current(null);
     }
 
     /// What made a future of [#authenticated] fail; null if it was something else.
@@ -178,14 +185,14 @@ public final class Transport {
     }
 
     public void endpoints(List<String> texts) {
-        balancer.update(texts.stream().map(Address::parse).toList());
+        balancer.update(texts.stream().map(EndpointAddress::parse).toList());
     }
 
     /// Runs `task` later, not on the timer's own thread: what it sets off may be the user's; null if the
     /// client is closed.
     public @Nullable ScheduledFuture<?> schedule(Runnable task, long nanos) {
         try {
-            return timer.schedule(() -> settings.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
+            return timer.schedule(() -> transportConfig.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             return null;
         }
@@ -196,7 +203,7 @@ public final class Transport {
     public @Nullable ScheduledFuture<?> every(Runnable task, long nanos) {
         Runnable once = () -> {
             try {
-                settings.executor().execute(task);
+                transportConfig.executor().execute(task);
             } catch (Throwable e) {
                 // It would be the last time if it went further.
             }
@@ -233,23 +240,23 @@ public final class Transport {
     }
 
     public Executor executor() {
-        return settings.executor();
+        return transportConfig.executor();
     }
 
     public boolean hasLogin() {
-        return settings.login() != null;
+        return transportConfig.login() != null;
     }
 
     /// The token that is in use is not good any more.
     public void renewToken() {
-        if (settings.login() != null) {
+        if (transportConfig.login() != null) {
             var unused = tokens.current(null).thenCompose(tokens::current);
         }
     }
 
     /// A token that a member refused is not used again.
     void refuse(String token) {
-        if (settings.login() != null) {
+        if (transportConfig.login() != null) {
             var unused = tokens.current(token);
         }
     }
@@ -262,7 +269,7 @@ public final class Transport {
 
     private void end() {
         balancer.close();
-        pausing.forEach(task -> settings.executor().execute(() -> goOn(task)));
+        pausing.forEach(task -> transportConfig.executor().execute(() -> goOn(task)));
         others.values().forEach(Endpoint::close);
         connector.close();
     }
@@ -271,8 +278,8 @@ public final class Transport {
         return balancer.closed();
     }
 
-    Settings settings() {
-        return settings;
+    TransportConfig settings() {
+        return transportConfig;
     }
 
     Balancer balancer() {
@@ -296,13 +303,13 @@ public final class Transport {
     }
 
     boolean needsToken(MethodDescriptor<?, ?> method) {
-        return settings.login() != null && method != AuthGrpc.getAuthenticateMethod();
+        return transportConfig.login() != null && method != AuthGrpc.getAuthenticateMethod();
     }
 
     Metadata headers(CallSettings call, String token) {
         var headers = new Metadata();
         put(headers, "client-api-version", "3.3");
-        settings.metadata().get().forEach((name, value) -> put(headers, name, value));
+        transportConfig.metadata().get().forEach((name, value) -> put(headers, name, value));
         call.metadata().forEach((name, value) -> put(headers, name, value));
         if (!token.isEmpty()) {
             put(headers, "token", token);
@@ -326,7 +333,7 @@ public final class Transport {
     }
 
     private CompletableFuture<String> login() {
-        var who = settings.login();
+        var who = transportConfig.login();
         if (who == null) {
             return CompletableFuture.completedFuture(AuthTokenCache.NONE);
         }
@@ -338,7 +345,7 @@ public final class Transport {
         return call(
                         AuthGrpc.getAuthenticateMethod(),
                         request,
-                        Repeat.ALWAYS,
+                        RetryPolicy.ALWAYS,
                         limit,
                         AuthenticateResponse::getToken,
                         LoginException::new)

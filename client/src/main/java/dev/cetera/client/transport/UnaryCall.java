@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// One request and its attempts. An attempt goes to the next endpoint that is connected, or waits for one.
-/// What failed is sent again as [Repeat] allows, at most [#MAX_ATTEMPTS] times, with a pause after each round
+/// What failed is sent again as [RetryPolicy] allows, at most [#MAX_ATTEMPTS] times, with a pause after each round
 /// of a quorum of endpoints. A request whose headers never left is known by a tracer: then even a write may go
 /// again.
 ///
@@ -27,7 +27,7 @@ final class UnaryCall<Q, A> {
     private final Transport transport;
     private final MethodDescriptor<Q, A> method;
     private final Q request;
-    private final Repeat repeat;
+    private final RetryPolicy retryPolicy;
     private final CallSettings settings;
     private final UnaryCallFuture<A, ?> reply;
     private final long beganNanos = System.nanoTime();
@@ -64,13 +64,13 @@ final class UnaryCall<Q, A> {
             Transport transport,
             MethodDescriptor<Q, A> method,
             Q request,
-            Repeat repeat,
+            RetryPolicy retryPolicy,
             CallSettings settings,
             UnaryCallFuture<A, ?> reply) {
         this.transport = transport;
         this.method = method;
         this.request = request;
-        this.repeat = repeat;
+        this.retryPolicy = retryPolicy;
         this.settings = settings;
         this.reply = reply;
     }
@@ -215,10 +215,10 @@ final class UnaryCall<Q, A> {
 
     private boolean mayRepeat(Status status, boolean sent) {
         return switch (status.getCode()) {
-            case UNAVAILABLE -> repeat == Repeat.ALWAYS || !sent;
-            case DEADLINE_EXCEEDED -> repeat == Repeat.ALWAYS;
+            case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent;
+            case DEADLINE_EXCEEDED -> retryPolicy == RetryPolicy.ALWAYS;
             // With a cause it was this side that failed, as over an answer that there is no memory for.
-            case CANCELLED -> repeat == Repeat.ALWAYS && status.getCause() == null;
+            case CANCELLED -> retryPolicy == RetryPolicy.ALWAYS && status.getCause() == null;
             default -> false;
         };
     }

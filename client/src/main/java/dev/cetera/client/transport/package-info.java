@@ -3,7 +3,7 @@
 ///
 /// - [Endpoint] holds one connection and detects when it hangs; [Balancer] picks an endpoint.
 /// - [UnaryCall] is one request with all its attempts; [StreamCall] is one stream.
-/// - [AuthTokenCache] handles authentication, and [Security] handles TLS.
+/// - [AuthTokenCache] handles authentication, and [TlsContexts] handles TLS.
 /// - [CallFuture] is the future of a response, [ChainedFuture] that of a response derived from others, and
 ///   [ReadOnlyFuture] that of an event that may never occur.
 ///

@@ -14,8 +14,8 @@ class BalancerTest {
     @Test
     void whatFindsNoEndpointAllTheSameWaitsForTheNextTime() {
         var balancer = new Balancer(
-                address -> {
-                    throw new AssertionError(address);
+                endpointAddress -> {
+                    throw new AssertionError(endpointAddress);
                 },
                 Runnable::run);
         var tries = new AtomicInteger();
@@ -37,20 +37,21 @@ class BalancerTest {
 
     @Test
     void anEndpointThatCannotBeMadeLeavesNoConnectionOfOthersOpen() {
-        var good = Address.parse("127.0.0.1:1");
+        var good = EndpointAddress.parse("127.0.0.1:1");
         var channel = NettyChannelBuilder.forAddress(good.host(), good.port())
                 .usePlaintext()
                 .build();
         var timer = new ScheduledThreadPoolExecutor(1);
         var balancer = new Balancer(
-                address -> {
-                    if (!address.equals(good)) {
+                endpointAddress -> {
+                    if (!endpointAddress.equals(good)) {
                         throw new IllegalArgumentException("as the test wants it");
                     }
-                    return new Endpoint(address, any -> channel, timer, EndpointTest.settings(address), () -> {});
+                    return new Endpoint(
+                            endpointAddress, any -> channel, timer, EndpointTest.settings(endpointAddress), () -> {});
                 },
                 Runnable::run);
-        assertThatThrownBy(() -> balancer.update(List.of(good, Address.parse("127.0.0.1:2"))))
+        assertThatThrownBy(() -> balancer.update(List.of(good, EndpointAddress.parse("127.0.0.1:2"))))
                 .hasMessage("as the test wants it");
         assertThat(channel.isShutdown()).isTrue();
         assertThat(balancer.endpoints()).isEmpty();

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 class EndpointTest {
     @Test
     void aMemberThatIsAwayIsSoughtAgainAndAgain() {
-        var address = Address.parse("away:1");
+        var endpointAddress = EndpointAddress.parse("away:1");
         var channel = new InVain();
         var timer = new ScheduledThreadPoolExecutor(1);
-        var endpoint = new Endpoint(address, any -> channel, timer, settings(address), () -> {});
+        var endpoint = new Endpoint(endpointAddress, any -> channel, timer, settings(endpointAddress), () -> {});
         try {
             endpoint.start();
             Await.await("a fourth try", Duration.ofSeconds(30), () -> channel.tries.get() >= 4);
@@ -31,16 +31,16 @@ class EndpointTest {
         }
     }
 
-    static Settings settings(Address address) {
-        return new Settings(
-                List.of(address),
+    static TransportConfig settings(EndpointAddress endpointAddress) {
+        return new TransportConfig(
+                List.of(endpointAddress),
                 null,
-                Settings.Scope.ALL,
+                TransportConfig.Scope.ALL,
                 null,
                 null,
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(3),
-                Settings.Probing.NONE,
+                TransportConfig.Probing.NONE,
                 1,
                 1,
                 Runnable::run,

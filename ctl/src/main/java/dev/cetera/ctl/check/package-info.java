@@ -1,5 +1,5 @@
-/// What `check` does: a [Load] is put on a cluster by [Writers], as fast as a [Pace] lets them, and judged by
-/// its [Samples].
+/// What `check` does: a [LoadProfile] is put on a cluster by [LoadGenerator], as fast as a [RateLimiter] lets them, and
+/// judged by its [LatencySamples].
 @NullMarked
 package dev.cetera.ctl.check;
 

@@ -2,7 +2,7 @@ package dev.cetera.ctl.command;
 
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Completion;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.util.List;
 
@@ -23,7 +23,7 @@ final class CompletionCommand {
         return new Completion(Commands.ROOT);
     }
 
-    private static void print(Session session, String script) throws Failure {
+    private static void print(Session session, String script) throws CommandException {
         session.needs(session.words().isEmpty(), "completion takes the name of a shell and nothing else");
         session.terminal().out().print(script);
     }

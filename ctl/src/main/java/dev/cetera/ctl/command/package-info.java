@@ -1,5 +1,5 @@
 /// The commands, a class for each group of them. What all of them work with is a [dev.cetera.ctl.session.Session]; what
-/// they can't do is a [dev.cetera.ctl.session.Failure] with etcdctl's exit code.
+/// they can't do is a [dev.cetera.ctl.session.CommandException] with etcdctl's exit code.
 @NullMarked
 package dev.cetera.ctl.command;
 

@@ -149,7 +149,7 @@ public final class Command<S> {
     List<String> similar(String word) {
         return children.stream()
                 .map(Command::name)
-                .filter(name -> name.startsWith(word) || Distance.between(word, name) <= 2)
+                .filter(name -> name.startsWith(word) || EditDistance.between(word, name) <= 2)
                 .toList();
     }
 }

@@ -9,9 +9,9 @@ import java.util.List;
 /// @param words arguments that are no flags, and everything behind `--`
 /// @param beforeDashes how many of `words` stood before `--`; all of them if there was none
 /// @param asks what is asked for: the command, or its help
-public record CommandLine<S>(Command<S> command, Flags flags, List<String> words, int beforeDashes, Asks asks) {
+public record CommandLine<S>(Command<S> command, Flags flags, List<String> words, int beforeDashes, Action asks) {
     /// What a line asks for.
-    public enum Asks {
+    public enum Action {
         THE_COMMAND,
         HELP
     }
@@ -63,9 +63,9 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         known.add(HELP);
         var reader = new Reader(new Flags(known), line);
         reader.read();
-        var asks = reader.flags.is(HELP.name()) ? Asks.HELP : Asks.THE_COMMAND;
+        var action = reader.flags.is(HELP.name()) ? Action.HELP : Action.THE_COMMAND;
         int before = reader.dashes < 0 ? reader.words.size() : reader.dashes;
-        return new CommandLine<>(command, reader.flags, List.copyOf(reader.words), before, asks);
+        return new CommandLine<>(command, reader.flags, List.copyOf(reader.words), before, action);
     }
 
     /// Index of the first argument that is neither a flag nor the value of one; -1 if there is none.

@@ -23,7 +23,7 @@ public final class Completion {
     private record Choice(String flags, String values) {}
 
     /// A command and how to get there: each name behind a blank.
-    private record Place(String path, Command<?> command) {
+    private record CommandPath(String path, Command<?> command) {
         List<Flag> flags() {
             return Stream.concat(command.allFlags().stream(), Stream.of(CommandLine.HELP))
                     .sorted(Comparator.comparing(Flag::name))
@@ -32,7 +32,7 @@ public final class Completion {
     }
 
     private final String program;
-    private final List<Place> places = new ArrayList<>();
+    private final List<CommandPath> places = new ArrayList<>();
 
     public Completion(Command<?> root) {
         this.program = root.name();
@@ -40,7 +40,7 @@ public final class Completion {
     }
 
     private void collect(Command<?> command, String path) {
-        places.add(new Place(path, command));
+        places.add(new CommandPath(path, command));
         command.children().forEach(child -> collect(child, path + " " + child.name()));
     }
 
@@ -49,7 +49,7 @@ public final class Completion {
     /// The flags, as alternatives of a pattern, that have a value and are so.
     private String valued(Predicate<Flag> so) {
         return places.stream()
-                .flatMap(place -> place.flags().stream())
+                .flatMap(commandPath -> commandPath.flags().stream())
                 .filter(flag -> flag.kind() != Flag.Kind.BOOL && so.test(flag))
                 .flatMap(flag -> flag.shorthand().isEmpty()
                         ? Stream.of("--" + flag.name())
@@ -65,7 +65,7 @@ public final class Completion {
 
     private String paths() {
         return places.stream()
-                .map(Place::path)
+                .map(CommandPath::path)
                 .filter(path -> !path.isEmpty())
                 .map(path -> '"' + path + '"')
                 .collect(Collectors.joining("|"));
@@ -75,7 +75,7 @@ public final class Completion {
         return CHOICES.stream().map(each).collect(Collectors.joining());
     }
 
-    private String places(Function<Place, String> each) {
+    private String places(Function<CommandPath, String> each) {
         return places.stream().map(each).collect(Collectors.joining());
     }
 
@@ -101,12 +101,12 @@ public final class Completion {
                                 .formatted(each.path(), commands(each), flags(each))));
     }
 
-    private static String commands(Place place) {
-        return place.command().children().stream().map(Command::name).collect(Collectors.joining(" "));
+    private static String commands(CommandPath commandPath) {
+        return commandPath.command().children().stream().map(Command::name).collect(Collectors.joining(" "));
     }
 
-    private static String flags(Place place) {
-        return place.flags().stream().map(flag -> "--" + flag.name()).collect(Collectors.joining(" "));
+    private static String flags(CommandPath commandPath) {
+        return commandPath.flags().stream().map(flag -> "--" + flag.name()).collect(Collectors.joining(" "));
     }
 
     private static final String BASH = """
@@ -217,11 +217,11 @@ public final class Completion {
                 + places(this::fish);
     }
 
-    private String fish(Place place) {
-        var here = "complete -c %s -n '__%s_at \"%s\"'".formatted(program, program, place.path());
-        var commands = place.command().children().stream()
+    private String fish(CommandPath commandPath) {
+        var here = "complete -c %s -n '__%s_at \"%s\"'".formatted(program, program, commandPath.path());
+        var commands = commandPath.command().children().stream()
                 .map(child -> "%s -f -a %s -d %s\n".formatted(here, child.name(), quoted(child.summary())));
-        var flags = place.flags().stream().map(flag -> here + fish(flag) + " -d " + quoted(flag.usage()) + "\n");
+        var flags = commandPath.flags().stream().map(flag -> here + fish(flag) + " -d " + quoted(flag.usage()) + "\n");
         return Stream.concat(commands, flags).collect(Collectors.joining());
     }
 

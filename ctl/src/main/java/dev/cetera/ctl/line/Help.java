@@ -11,13 +11,13 @@ public final class Help {
     private Help() {}
 
     /// What brought the page up.
-    public enum Shown {
+    public enum Trigger {
         WHEN_ASKED_FOR,
         /// Nothing was asked of a group of commands; its page then also tells how to ask.
         INSTEAD_OF_A_COMMAND
     }
 
-    public static String page(Command<?> command, String version, String apiVersion, Shown shown) {
+    public static String page(Command<?> command, String version, String apiVersion, Trigger trigger) {
         var page = new StringBuilder();
         section(page, "NAME", List.of(command.title() + " - " + command.summary()));
         section(page, "USAGE", List.of(command.usageLine()));
@@ -36,7 +36,7 @@ public final class Help {
             section(page, "DESCRIPTION", command.story().strip().lines().toList());
         }
         var own = new ArrayList<>(command.ownFlags());
-        if (shown == Shown.INSTEAD_OF_A_COMMAND) {
+        if (trigger == Trigger.INSTEAD_OF_A_COMMAND) {
             own.add(Flag.bool("help", false, "help for " + command.name()).or("h"));
         }
         options(page, "OPTIONS", own);

@@ -29,7 +29,7 @@ public final class ProgressBar implements AutoCloseable {
     private boolean seen;
 
     /// When there is something to see.
-    public enum Appears {
+    public enum Visibility {
         AT_ONCE,
         /// What is done in a moment needs no bar.
         WHEN_IT_TAKES_LONG
@@ -44,7 +44,7 @@ public final class ProgressBar implements AutoCloseable {
     /// @param width of the terminal, in characters
     /// @param total how much there is to do, above 0
     /// @param unit how amounts are written
-    public ProgressBar(PrintStream out, int width, Appears when, long total, LongFunction<String> unit) {
+    public ProgressBar(PrintStream out, int width, Visibility when, long total, LongFunction<String> unit) {
         this.out = out;
         this.width = width;
         this.total = total;
@@ -57,9 +57,9 @@ public final class ProgressBar implements AutoCloseable {
         done.addAndGet(more);
     }
 
-    private void drawOnAndOn(Appears when) {
+    private void drawOnAndOn(Visibility when) {
         try {
-            if (when == Appears.WHEN_IT_TAKES_LONG && ended.await(LONG_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (when == Visibility.WHEN_IT_TAKES_LONG && ended.await(LONG_MILLIS, TimeUnit.MILLISECONDS)) {
                 return;
             }
             do {

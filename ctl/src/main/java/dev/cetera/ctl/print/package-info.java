@@ -1,4 +1,4 @@
-/// What commands print. An [Answer] can be printed in each [Format] that it has; [GoJson], [GoText] and
+/// What commands print. An [Printable] can be printed in each [Format] that it has; [GoJson], [GoText] and
 /// [Table] write as Go's and etcdctl's libraries do, byte for byte, because scripts read it. What is typed is
 /// [RawText].
 @NullMarked

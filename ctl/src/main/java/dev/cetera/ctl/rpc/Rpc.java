@@ -1,11 +1,11 @@
 package dev.cetera.ctl.rpc;
 
-import dev.cetera.client.transport.Address;
 import dev.cetera.client.transport.CallSettings;
-import dev.cetera.client.transport.Repeat;
-import dev.cetera.client.transport.Settings;
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.client.transport.StreamCall;
 import dev.cetera.client.transport.Transport;
+import dev.cetera.client.transport.TransportConfig;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.Map;
@@ -57,16 +57,16 @@ public final class Rpc implements AutoCloseable {
         }
     }
 
-    private static Settings settings(Target target, ExecutorService threads) {
-        return new Settings(
-                target.endpoints().stream().map(Address::parse).toList(),
+    private static TransportConfig settings(Target target, ExecutorService threads) {
+        return new TransportConfig(
+                target.endpoints().stream().map(EndpointAddress::parse).toList(),
                 target.security(),
-                Settings.Scope.ALL_BUT_HTTP,
+                TransportConfig.Scope.ALL_BUT_HTTP,
                 target.encryption().serverName(),
                 target.login(),
                 target.keepAliveTime(),
                 target.keepAliveTimeout(),
-                Settings.Probing.WITH_OPEN_CALLS,
+                TransportConfig.Probing.WITH_OPEN_CALLS,
                 SEND_BYTES,
                 Integer.MAX_VALUE,
                 threads,
@@ -95,20 +95,21 @@ public final class Rpc implements AutoCloseable {
     ///
     /// @param timeout null to wait as long as it takes
     /// @throws RpcException if it ends without an answer
-    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Repeat repeat, @Nullable Duration timeout) {
-        return await(start(method, request, repeat, new CallSettings(timeout, Map.of(), null)));
+    public <Q, A> A call(
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, @Nullable Duration timeout) {
+        return await(start(method, request, retryPolicy, new CallSettings(timeout, Map.of(), null)));
     }
 
     /// Calls one endpoint.
     ///
     /// @throws RpcException if it ends without an answer
     public <Q, A> A callAt(String endpoint, MethodDescriptor<Q, A> method, Q request, @Nullable Duration timeout) {
-        return await(start(method, request, Repeat.ALWAYS, new CallSettings(timeout, Map.of(), endpoint)));
+        return await(start(method, request, RetryPolicy.ALWAYS, new CallSettings(timeout, Map.of(), endpoint)));
     }
 
     private <Q, A> CompletableFuture<A> start(
-            MethodDescriptor<Q, A> method, Q request, Repeat repeat, CallSettings settings) {
-        return transport.call(method, request, repeat, settings, Function.identity(), RpcException::new);
+            MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, CallSettings settings) {
+        return transport.call(method, request, retryPolicy, settings, Function.identity(), RpcException::new);
     }
 
     private static <A> A await(CompletableFuture<A> answer) {

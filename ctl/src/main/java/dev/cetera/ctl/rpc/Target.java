@@ -3,9 +3,9 @@ package dev.cetera.ctl.rpc;
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientBuilder;
 import dev.cetera.client.Tls;
-import dev.cetera.client.transport.Address;
-import dev.cetera.client.transport.Security;
-import dev.cetera.client.transport.Settings;
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.client.transport.TlsContexts;
+import dev.cetera.client.transport.TransportConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ public record Target(
         Duration keepAliveTime,
         Duration keepAliveTimeout,
         Encryption encryption,
-        Settings.@Nullable Login login) {
+        TransportConfig.@Nullable Login login) {
     public Target {
         endpoints = List.copyOf(endpoints);
     }
@@ -35,11 +35,11 @@ public record Target(
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String serverName,
-            Wanted wanted,
+            TlsMode wanted,
             Checks checks) {}
 
     /// Which connections are encrypted. What an endpoint says by `http://` or `https://` holds in any case.
-    public enum Wanted {
+    public enum TlsMode {
         UNLESS_HTTP,
         FOR_HTTPS
     }
@@ -79,13 +79,13 @@ public record Target(
     /// TLS for all endpoints but those that say `http://`, as soon as one of them asks for it; null for cleartext.
     @Nullable
     SSLContext security() {
-        boolean wanted = encryption.wanted() == Wanted.UNLESS_HTTP
-                || endpoints.stream().map(Address::parse).anyMatch(Address::secure);
+        boolean wanted = encryption.wanted() == TlsMode.UNLESS_HTTP
+                || endpoints.stream().map(EndpointAddress::parse).anyMatch(EndpointAddress::secure);
         if (!wanted) {
             return null;
         }
-        var checks = encryption.checks() == Checks.ALL ? Security.Checks.ALL : Security.Checks.NONE;
-        return Security.context(encryption.authorities(), encryption.certificate(), encryption.key(), checks);
+        var checks = encryption.checks() == Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
+        return TlsContexts.context(encryption.authorities(), encryption.certificate(), encryption.key(), checks);
     }
 
     public Target at(List<String> others) {

@@ -1,7 +1,7 @@
 package dev.cetera.ctl.session;
 
 import dev.cetera.client.Client;
-import dev.cetera.client.transport.Settings;
+import dev.cetera.client.transport.TransportConfig;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.print.GoNumbers;
@@ -95,17 +95,17 @@ public final class GlobalFlags {
     }
 
     /// Asks for the password if there is only a name.
-    static Target target(Flags flags, Passwords passwords) throws IOException, Failure {
+    static Target target(Flags flags, PasswordPrompt passwordPrompt) throws IOException, CommandException {
         return new Target(
                 endpoints(flags),
                 flags.duration("dial-timeout"),
                 flags.duration("keepalive-time"),
                 flags.duration("keepalive-timeout"),
                 encryption(flags),
-                login(flags, passwords));
+                login(flags, passwordPrompt));
     }
 
-    static List<String> endpoints(Flags flags) throws Failure {
+    static List<String> endpoints(Flags flags) throws CommandException {
         var domain = flags.text("discovery-srv");
         if (domain.isEmpty()) {
             return flags.list("endpoints");
@@ -116,13 +116,13 @@ public final class GlobalFlags {
                     ? found
                     : found.stream().filter(each -> each.startsWith("https://")).toList();
         } catch (IllegalArgumentException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 
-    private static Target.Encryption encryption(Flags flags) throws Failure {
+    private static Target.Encryption encryption(Flags flags) throws CommandException {
         if (flags.text("cert").isEmpty() != flags.text("key").isEmpty()) {
-            throw Failure.badArguments("KeyFile and CertFile must both be present[key: " + flags.text("key")
+            throw CommandException.badArguments("KeyFile and CertFile must both be present[key: " + flags.text("key")
                     + ", cert: " + flags.text("cert") + "]");
         }
         var certificate = file(flags, "cert");
@@ -139,32 +139,33 @@ public final class GlobalFlags {
                 certificate,
                 key,
                 domain.isEmpty() ? null : domain,
-                wanted ? Target.Wanted.UNLESS_HTTP : Target.Wanted.FOR_HTTPS,
+                wanted ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
                 flags.is("insecure-skip-tls-verify") ? Target.Checks.NONE : Target.Checks.ALL);
     }
 
-    private static @Nullable Path file(Flags flags, String name) throws Failure {
+    private static @Nullable Path file(Flags flags, String name) throws CommandException {
         var path = flags.text(name);
         if (path.isEmpty()) {
             if (flags.isGiven(name)) {
-                throw Failure.badArguments("empty string is passed to --" + name + " option");
+                throw CommandException.badArguments("empty string is passed to --" + name + " option");
             }
             return null;
         }
         if (!Files.exists(Path.of(path))) {
-            throw Failure.badArguments("open " + path + ": no such file or directory");
+            throw CommandException.badArguments("open " + path + ": no such file or directory");
         }
         return Path.of(path);
     }
 
-    private static Settings.@Nullable Login login(Flags flags, Passwords passwords) throws IOException {
+    private static TransportConfig.@Nullable Login login(Flags flags, PasswordPrompt passwordPrompt)
+            throws IOException {
         var user = flags.text("user");
         if (user.isEmpty()) {
             return null;
         }
         int colon = user.indexOf(':');
         return colon < 0
-                ? new Settings.Login(user, passwords.ask("Password: "))
-                : new Settings.Login(user.substring(0, colon), user.substring(colon + 1));
+                ? new TransportConfig.Login(user, passwordPrompt.ask("Password: "))
+                : new TransportConfig.Login(user.substring(0, colon), user.substring(colon + 1));
     }
 }

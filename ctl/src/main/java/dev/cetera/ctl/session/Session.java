@@ -4,16 +4,16 @@ import com.google.protobuf.ByteString;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flags;
-import dev.cetera.ctl.print.Answer;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.Out;
+import dev.cetera.ctl.print.Output;
+import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.print.ProgressBar;
 import dev.cetera.ctl.print.RawText;
-import dev.cetera.ctl.rpc.Diagnosis;
+import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
@@ -81,8 +81,8 @@ public final class Session implements AutoCloseable {
         return terminal;
     }
 
-    public Passwords passwords() {
-        return new Passwords(terminal);
+    public PasswordPrompt passwords() {
+        return new PasswordPrompt(terminal);
     }
 
     /// How long short commands may take.
@@ -90,14 +90,14 @@ public final class Session implements AutoCloseable {
         return flags().duration("command-timeout");
     }
 
-    public Format format() throws Failure {
+    public Format format() throws CommandException {
         return Format.named(flags().text("write-out"))
-                .orElseThrow(() -> new Failure(Exit.BAD_FEATURE, "unsupported output format"));
+                .orElseThrow(() -> new CommandException(ExitCode.BAD_FEATURE, "unsupported output format"));
     }
 
-    public Out out() {
-        var bytes = flags().is("hex") ? Out.Bytes.HEX : Out.Bytes.RAW;
-        return new Out(terminal.out(), bytes, Out.Pairs.KEYS_AND_VALUES);
+    public Output out() {
+        var bytes = flags().is("hex") ? Output.Bytes.HEX : Output.Bytes.RAW;
+        return new Output(terminal.out(), bytes, Output.Pairs.KEYS_AND_VALUES);
     }
 
     public void say(String line) {
@@ -112,7 +112,7 @@ public final class Session implements AutoCloseable {
     /// A bar for something long, for who looks on: there is none if the output is no terminal.
     ///
     /// @param unit how amounts are written
-    public Progress progress(ProgressBar.Appears when, long total, LongFunction<String> unit) {
+    public Progress progress(ProgressBar.Visibility when, long total, LongFunction<String> unit) {
         if (terminal.console().get().isEmpty()) {
             return Progress.UNSEEN;
         }
@@ -135,25 +135,25 @@ public final class Session implements AutoCloseable {
         terminal.log('I', text);
     }
 
-    public void print(Answer answer) throws Failure {
-        print(answer, out());
+    public void print(Printable printable) throws CommandException {
+        print(printable, out());
     }
 
-    public void print(Answer answer, Out out) throws Failure {
+    public void print(Printable printable, Output out) throws CommandException {
         try {
-            answer.print(format(), out);
-        } catch (Answer.UnsupportedFormatException e) {
-            throw new Failure(Exit.BAD_FEATURE, e.getMessage());
+            printable.print(format(), out);
+        } catch (Printable.UnsupportedFormatException e) {
+            throw new CommandException(ExitCode.BAD_FEATURE, e.getMessage());
         }
         // Java ignores SIGPIPE, and a stream that prints keeps its errors to itself.
         if (terminal.out().checkError()) {
-            throw Failure.told(Exit.UNREAD);
+            throw CommandException.told(ExitCode.UNREAD);
         }
     }
 
     // ---- the cluster ----
 
-    public Target target() throws Failure, IOException {
+    public Target target() throws CommandException, IOException {
         if (target == null) {
             if (flags().is("debug")) {
                 GlobalFlags.told(flags()).forEach(terminal.err()::println);
@@ -161,7 +161,7 @@ public final class Session implements AutoCloseable {
             target = GlobalFlags.target(flags(), passwords());
             targets.add(target);
             if (target.endpoints().isEmpty()) {
-                throw new Failure(Exit.BAD_CONNECTION, "etcdclient: no available endpoints");
+                throw new CommandException(ExitCode.BAD_CONNECTION, "etcdclient: no available endpoints");
             }
             // What can't be printed is not asked for.
             var _ = format();
@@ -170,7 +170,7 @@ public final class Session implements AutoCloseable {
     }
 
     /// The cluster that the flags name.
-    public Rpc rpc() throws Failure, IOException {
+    public Rpc rpc() throws CommandException, IOException {
         if (rpc == null) {
             rpc = connect(target());
         }
@@ -178,50 +178,50 @@ public final class Session implements AutoCloseable {
     }
 
     /// Another connection; it too ends with this.
-    public Rpc connect(Target to) throws Failure {
+    public Rpc connect(Target to) throws CommandException {
         try {
             var made = Rpc.to(to);
             open.add(made::close);
             return made;
         } catch (RpcException e) {
-            throw new Failure(Exit.BAD_CONNECTION, e.getMessage());
+            throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
         } catch (IllegalArgumentException e) {
-            throw Failure.badArguments(String.valueOf(e.getMessage()));
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
     }
 
     /// The client that knows watches, leases and locks, for the same cluster.
-    public Client client() throws Failure, IOException {
+    public Client client() throws CommandException, IOException {
         return client(target());
     }
 
     /// As [#client()], for what would wait for an endpoint without end.
-    public Client connected() throws Failure, IOException {
+    public Client connected() throws CommandException, IOException {
         var dialing = flags().duration("dial-timeout");
         var limit = dialing.compareTo(timeout()) > 0 ? dialing : timeout();
         return client(target(), to -> to.connected(limit));
     }
 
     /// Another client; it too ends with this.
-    public Client client(Target to) throws Failure {
+    public Client client(Target to) throws CommandException {
         return client(to, Target::client);
     }
 
-    private Client client(Target to, Function<Target, Client> way) throws Failure {
+    private Client client(Target to, Function<Target, Client> way) throws CommandException {
         targets.add(to);
         try {
             var made = way.apply(to);
             open.add(made::close);
             return made;
         } catch (EtcdException e) {
-            throw new Failure(Exit.BAD_CONNECTION, RpcException.told(e));
+            throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.told(e));
         } catch (IllegalArgumentException e) {
-            throw Failure.badArguments(String.valueOf(e.getMessage()));
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
     }
 
     /// Why endpoints can't be reached, a line each, for a run that failed because it got no answer.
-    public List<String> troubles(Failure failure) throws InterruptedException {
+    public List<String> troubles(CommandException failure) throws InterruptedException {
         var message = String.valueOf(failure.getMessage());
         if (UNANSWERED.stream().noneMatch(message::contains)) {
             return List.of();
@@ -229,10 +229,10 @@ public final class Session implements AutoCloseable {
         var diagnoses = new ArrayList<Supplier<Optional<String>>>();
         for (var each : targets) {
             for (var endpoint : each.endpoints()) {
-                diagnoses.add(() -> Diagnosis.of(endpoint, each.encryption()));
+                diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, each.encryption()));
             }
         }
-        return Diagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
+        return ConnectionDiagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
     }
 
     /// Done when the run ends.
@@ -241,32 +241,36 @@ public final class Session implements AutoCloseable {
     }
 
     /// Asks for what may be asked twice.
-    public <Q, A> A ask(MethodDescriptor<Q, A> method, Q request) throws Failure, IOException {
-        return call(method, request, Repeat.ALWAYS, timeout(), Exit.ERROR);
+    public <Q, A> A ask(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+        return call(method, request, RetryPolicy.ALWAYS, timeout(), ExitCode.ERROR);
     }
 
     /// Has something done, not twice.
-    public <Q, A> A order(MethodDescriptor<Q, A> method, Q request) throws Failure, IOException {
-        return call(method, request, Repeat.IF_NOT_SENT, timeout(), Exit.ERROR);
+    public <Q, A> A order(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+        return call(method, request, RetryPolicy.IF_NOT_SENT, timeout(), ExitCode.ERROR);
     }
 
     /// @param timeout null for none
     /// @param ifFails how the program ends if it fails
     public <Q, A> A call(
-            MethodDescriptor<Q, A> method, Q request, Repeat repeat, @Nullable Duration timeout, Exit ifFails)
-            throws Failure, IOException {
+            MethodDescriptor<Q, A> method,
+            Q request,
+            RetryPolicy retryPolicy,
+            @Nullable Duration timeout,
+            ExitCode ifFails)
+            throws CommandException, IOException {
         try {
-            return rpc().call(method, request, repeat, timeout);
+            return rpc().call(method, request, retryPolicy, timeout);
         } catch (RpcException e) {
-            throw new Failure(ifFails, e.getMessage());
+            throw new CommandException(ifFails, e.getMessage());
         }
     }
 
     // ---- arguments ----
 
-    public void needs(boolean condition, String otherwise) throws Failure {
+    public void needs(boolean condition, String otherwise) throws CommandException {
         if (!condition) {
-            throw Failure.badArguments(otherwise);
+            throw CommandException.badArguments(otherwise);
         }
     }
 
@@ -278,11 +282,12 @@ public final class Session implements AutoCloseable {
         return Key.of(bytes(word).asReadOnlyByteBuffer());
     }
 
-    public static long number(String text, Exit exit, String before, String after, int radix) throws Failure {
+    public static long number(String text, ExitCode exit, String before, String after, int radix)
+            throws CommandException {
         try {
             return GoNumbers.parseLong(text, radix);
         } catch (IllegalArgumentException e) {
-            throw new Failure(exit, before + e.getMessage() + after);
+            throw new CommandException(exit, before + e.getMessage() + after);
         }
     }
 

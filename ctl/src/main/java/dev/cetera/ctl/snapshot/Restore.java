@@ -4,7 +4,7 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.BucketWriter;
 import dev.cetera.bolt.WriteTx;
-import dev.cetera.cluster.InitialCluster.Founding;
+import dev.cetera.cluster.InitialCluster.Resolved;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
 import dev.cetera.raft.ConfState;
@@ -32,7 +32,7 @@ import java.util.List;
 /// on it.
 ///
 /// @param walDirectory may lie elsewhere
-public record Restore(Disk disk, Path snapDirectory, Path walDirectory, Founding founding, long memberId) {
+public record Restore(Disk disk, Path snapDirectory, Path walDirectory, Resolved founding, long memberId) {
     private static final long TERM = 1;
 
     /// The file, already in its place as `db`, becomes one of the new cluster.

@@ -33,11 +33,11 @@ class ProgressBarTest {
     void whatIsDoneInAMomentIsNotShown() {
         var out = new ByteArrayOutputStream();
         var stream = new PrintStream(out, true, StandardCharsets.UTF_8);
-        try (var bar = new ProgressBar(stream, 40, ProgressBar.Appears.WHEN_IT_TAKES_LONG, 60, String::valueOf)) {
+        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.WHEN_IT_TAKES_LONG, 60, String::valueOf)) {
             bar.add(60);
         }
         assertThat(out.size()).isZero();
-        try (var bar = new ProgressBar(stream, 40, ProgressBar.Appears.AT_ONCE, 60, String::valueOf)) {
+        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.AT_ONCE, 60, String::valueOf)) {
             bar.add(60);
         }
         assertThat(out.toString(StandardCharsets.UTF_8)).endsWith("! 100.00% 0s\n");

@@ -24,7 +24,7 @@ class TargetTest {
     /// @param connect returns what closes the connection
     @SuppressWarnings("NullAway") // it doesn't see in a class file that a nested type may be null
     private static int first(String scheme, Function<Target, Runnable> connect) throws IOException {
-        var encryption = new Target.Encryption(null, null, null, null, Target.Wanted.UNLESS_HTTP, Target.Checks.ALL);
+        var encryption = new Target.Encryption(null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.Checks.ALL);
         try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout((int) SOON.toMillis());
             var endpoint = scheme + "127.0.0.1:" + member.getLocalPort();

@@ -15,7 +15,7 @@ public final class Campaign {
     private final Settings settings;
     private final Consumer<String> say;
     private final long beginNanos = System.nanoTime();
-    private volatile Tale tale = Tale.NONE;
+    private volatile CampaignStats campaignStats = CampaignStats.NONE;
     private volatile String now = "";
 
     private Campaign(Settings settings, Consumer<String> say) {
@@ -44,7 +44,7 @@ public final class Campaign {
             long seed = settings.seed() + i;
             Path directory = Files.createDirectories(settings.directory().resolve("round-" + seed));
             say.accept("round " + (i + 1) + ", seed " + seed);
-            Tale seen;
+            CampaignStats seen;
             try {
                 seen = Round.run(settings, seed, directory, say, line -> now = line);
             } catch (AssertionError broken) {
@@ -53,17 +53,17 @@ public final class Campaign {
                                 + directory + "; to try it again: " + settings.again(seed),
                         broken);
             }
-            tale = tale.plus(seen);
-            if (settings.leavings() == Settings.Leavings.DELETED) {
+            campaignStats = campaignStats.plus(seen);
+            if (settings.leavings() == Settings.FileRetention.DELETED) {
                 deleteTree(directory);
             }
         }
-        return Report.of(tale);
+        return Report.of(campaignStats);
     }
 
     private String status() {
         long seconds = (System.nanoTime() - beginNanos) / 1_000_000_000;
-        return String.format("%3d:%02d  %d rounds done  %s", seconds / 60, seconds % 60, tale.rounds(), now);
+        return String.format("%3d:%02d  %d rounds done  %s", seconds / 60, seconds % 60, campaignStats.rounds(), now);
     }
 
     private static void deleteTree(Path root) throws IOException {

@@ -55,7 +55,7 @@ public final class CampaignCommand implements Callable<Integer> {
             names = "--without",
             split = ",",
             description = "Faults to leave out: ${COMPLETION-CANDIDATES} (default: none that can be done here).")
-    private Set<Settings.Means> without = EnumSet.noneOf(Settings.Means.class);
+    private Set<Settings.Capability> without = EnumSet.noneOf(Settings.Capability.class);
 
     @Option(names = "--keep", description = "Keep the files of rounds in which all promises were kept, too.")
     private boolean keep;
@@ -83,7 +83,7 @@ public final class CampaignCommand implements Callable<Integer> {
                     chosen,
                     directory,
                     means(directory, progress),
-                    keep ? Settings.Leavings.KEPT : Settings.Leavings.DELETED);
+                    keep ? Settings.FileRetention.KEPT : Settings.FileRetention.DELETED);
             try {
                 progress.say(Campaign.run(settings, progress));
             } catch (AssertionError broken) {
@@ -119,19 +119,19 @@ public final class CampaignCommand implements Callable<Integer> {
         return program;
     }
 
-    private Set<Settings.Means> means(Path directory, Progress progress) throws IOException, InterruptedException {
-        var means = EnumSet.noneOf(Settings.Means.class);
+    private Set<Settings.Capability> means(Path directory, Progress progress) throws IOException, InterruptedException {
+        var means = EnumSet.noneOf(Settings.Capability.class);
         if (SmallDisk.possible(directory)) {
-            means.add(Settings.Means.DISKS);
+            means.add(Settings.Capability.DISKS);
         } else {
             progress.say("left out: full disks (this process must not mount file systems)");
         }
         if (!server.equals("cetera")) {
             progress.say("left out: clocks that are set (only a JVM can be lied to)");
-        } else if (Clock.library() == null) {
+        } else if (FakeTimeClock.library() == null) {
             progress.say("left out: clocks that are set (libfaketime is not installed; Debian has it as faketime)");
         } else {
-            means.add(Settings.Means.CLOCKS);
+            means.add(Settings.Capability.CLOCKS);
         }
         means.removeAll(without);
         return means;

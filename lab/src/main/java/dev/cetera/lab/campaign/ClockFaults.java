@@ -11,12 +11,12 @@ import java.util.Map;
 final class ClockFaults {
     private static final int A_DAY = 86_400;
 
-    private final Arena arena;
-    private final Map<Member, Clock> clocks;
+    private final FaultCluster faultCluster;
+    private final Map<Member, FakeTimeClock> clocks;
 
     /// @param clocks of the members that have one of their own
-    ClockFaults(Arena arena, Map<Member, Clock> clocks) {
-        this.arena = arena;
+    ClockFaults(FaultCluster faultCluster, Map<Member, FakeTimeClock> clocks) {
+        this.faultCluster = faultCluster;
         this.clocks = clocks;
     }
 
@@ -25,15 +25,15 @@ final class ClockFaults {
     }
 
     private void set() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        Clock clock = clocks.get(victim);
-        if (clock == null) {
+        Member victim = faultCluster.victim();
+        FakeTimeClock fakeTimeClock = clocks.get(victim);
+        if (fakeTimeClock == null) {
             return;
         }
-        int most = arena.random().nextBoolean() ? 30 : A_DAY;
-        int seconds = arena.random().nextInt(2 * most) - most;
-        arena.note("the clock of " + victim.name() + " is set to " + seconds + " s from the right time");
-        clock.set(seconds);
-        arena.anyWhile(2000);
+        int most = faultCluster.random().nextBoolean() ? 30 : A_DAY;
+        int seconds = faultCluster.random().nextInt(2 * most) - most;
+        faultCluster.note("the clock of " + victim.name() + " is set to " + seconds + " s from the right time");
+        fakeTimeClock.set(seconds);
+        faultCluster.anyWhile(2000);
     }
 }

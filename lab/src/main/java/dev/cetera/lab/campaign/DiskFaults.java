@@ -3,8 +3,8 @@ package dev.cetera.lab.campaign;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.RawConnection;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,12 +19,12 @@ import java.util.Map;
 final class DiskFaults {
     private static final Duration CALL = Duration.ofSeconds(3);
 
-    private final Arena arena;
+    private final FaultCluster faultCluster;
     private final Map<Member, SmallDisk> disks;
 
     /// @param disks of the members that have a small one
-    DiskFaults(Arena arena, Map<Member, SmallDisk> disks) {
-        this.arena = arena;
+    DiskFaults(FaultCluster faultCluster, Map<Member, SmallDisk> disks) {
+        this.faultCluster = faultCluster;
         this.disks = disks;
     }
 
@@ -33,54 +33,55 @@ final class DiskFaults {
     }
 
     private void diskFull() throws IOException, InterruptedException {
-        Member victim = new ArrayList<>(disks.keySet()).get(arena.random().nextInt(disks.size()));
+        Member victim =
+                new ArrayList<>(disks.keySet()).get(faultCluster.random().nextInt(disks.size()));
         SmallDisk disk = disks.get(victim);
         if (disk == null) {
             throw new IllegalStateException("no disk of " + victim.name());
         }
-        arena.note("the disk of " + victim.name() + " is full");
-        arena.excuse(victim);
+        faultCluster.note("the disk of " + victim.name() + " is full");
+        faultCluster.excuse(victim);
         disk.fill();
         try {
-            arena.anyWhile(6000);
-            if (arena.random().nextBoolean()) {
-                arena.note("kill " + victim.name());
-                arena.kill(victim);
+            faultCluster.anyWhile(6000);
+            if (faultCluster.random().nextBoolean()) {
+                faultCluster.note("kill " + victim.name());
+                faultCluster.kill(victim);
                 // It may fail to start as well.
-                arena.revive(victim);
-                arena.anyWhile(4000);
+                faultCluster.revive(victim);
+                faultCluster.anyWhile(4000);
             }
         } finally {
             disk.free();
         }
         boolean ended = !victim.alive();
-        arena.note("space again for " + victim.name() + (ended ? ", which has ended" : ""));
+        faultCluster.note("space again for " + victim.name() + (ended ? ", which has ended" : ""));
         // It may have been started since; and what it met may end it a moment later, too.
-        arena.excuse(victim);
-        if (!ended && arena.random().nextBoolean()) {
-            arena.stop(victim);
+        faultCluster.excuse(victim);
+        if (!ended && faultCluster.random().nextBoolean()) {
+            faultCluster.stop(victim);
         }
-        arena.revive();
+        faultCluster.revive();
         disarm();
     }
 
     /// As an operator would, once there is space again. When nobody can be asked now, it is done once all has
     /// healed.
     private void disarm() {
-        for (Member member : arena.cluster().running()) {
+        for (Member member : faultCluster.cluster().running()) {
             try {
-                disarm(arena.cluster().direct(member));
+                disarm(faultCluster.cluster().direct(member));
                 return;
             } catch (StatusRuntimeException noAnswer) {
-                arena.note("alarms could not be seen to at " + member.name() + ": "
+                faultCluster.note("alarms could not be seen to at " + member.name() + ": "
                         + noAnswer.getStatus().getCode());
             }
         }
     }
 
     /// Fails like a call does.
-    static void disarm(Direct direct) {
-        var maintenance = MaintenanceGrpc.newBlockingStub(direct.channel());
+    static void disarm(RawConnection rawConnection) {
+        var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         var raised = maintenance
                 .withDeadlineAfter(CALL)
                 .alarm(AlarmRequest.newBuilder()

@@ -7,10 +7,10 @@ import java.util.Random;
 /// One kind of trouble.
 ///
 /// @param share how often it happens, as a part of the sum of all shares
-record Fault(String name, int share, Deed deed) {
+record Fault(String name, int share, Action deed) {
     /// What is done to make it happen, and to end it. Members that it leaves dead are started again by others.
     @FunctionalInterface
-    interface Deed {
+    interface Action {
         void happen() throws IOException, InterruptedException;
     }
 

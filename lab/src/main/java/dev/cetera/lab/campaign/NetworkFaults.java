@@ -17,17 +17,17 @@ import java.util.concurrent.TimeUnit;
 /// Confined to a thread of its own: the network goes wrong while processes do.
 final class NetworkFaults {
     private final Network network;
-    private final Chronicle chronicle;
+    private final EventLog eventLog;
     private final List<String> members;
     private final Random random;
     private final int electionMillis;
 
     /// One direction between two ends.
-    private record Lane(String from, String to) {}
+    private record DirectedLink(String from, String to) {}
 
-    NetworkFaults(Network network, Chronicle chronicle, List<String> members, Random random, int electionMillis) {
+    NetworkFaults(Network network, EventLog eventLog, List<String> members, Random random, int electionMillis) {
         this.network = network;
-        this.chronicle = chronicle;
+        this.eventLog = eventLog;
         this.members = members;
         this.random = random;
         this.electionMillis = electionMillis;
@@ -56,7 +56,7 @@ final class NetworkFaults {
 
     private void answersLost() throws InterruptedException {
         String member = any();
-        chronicle.note("answers of " + member + " to clients are lost");
+        eventLog.note("answers of " + member + " to clients are lost");
         network.set(member, CLIENTS, Conditions.SILENT);
         wait(3000);
         // The requests have arrived; what came of them nobody will tell.
@@ -70,7 +70,7 @@ final class NetworkFaults {
     }
 
     private void clientsFarAway() throws InterruptedException {
-        var lanes = new ArrayList<Lane>();
+        var lanes = new ArrayList<DirectedLink>();
         for (String member : members) {
             lanes.addAll(both(CLIENTS, member));
         }
@@ -90,7 +90,7 @@ final class NetworkFaults {
     }
 
     private void twoParted() throws InterruptedException {
-        Lane pair = pair();
+        DirectedLink pair = pair();
         last(
                 pair.from + " and " + pair.to + " are parted",
                 both(pair.from, pair.to),
@@ -99,28 +99,32 @@ final class NetworkFaults {
     }
 
     private void oneWayBetweenTwo() throws InterruptedException {
-        Lane lane = pair();
-        last("nothing gets from " + lane.from + " to " + lane.to, List.of(lane), Conditions.SILENT, 6 * electionMillis);
+        DirectedLink directedLink = pair();
+        last(
+                "nothing gets from " + directedLink.from + " to " + directedLink.to,
+                List.of(directedLink),
+                Conditions.SILENT,
+                6 * electionMillis);
     }
 
     private void oneDeaf() throws InterruptedException {
         String member = any();
-        List<Lane> lanes = around(List.of(member)).stream()
-                .filter(lane -> lane.to.equals(member))
+        List<DirectedLink> lanes = around(List.of(member)).stream()
+                .filter(directedLink -> directedLink.to.equals(member))
                 .toList();
         last(member + " is deaf", lanes, Conditions.SILENT, 6 * electionMillis);
     }
 
     private void oneMute() throws InterruptedException {
         String member = any();
-        List<Lane> lanes = around(List.of(member)).stream()
-                .filter(lane -> lane.from.equals(member))
+        List<DirectedLink> lanes = around(List.of(member)).stream()
+                .filter(directedLink -> directedLink.from.equals(member))
                 .toList();
         last(member + " is mute", lanes, Conditions.SILENT, 6 * electionMillis);
     }
 
     private void delays() throws InterruptedException {
-        var lanes = new ArrayList<Lane>();
+        var lanes = new ArrayList<DirectedLink>();
         for (String member : members) {
             lanes.addAll(around(List.of(member)));
         }
@@ -134,14 +138,14 @@ final class NetworkFaults {
         last(
                 member + " gets " + rate + " bytes a second at most",
                 around(List.of(member)).stream()
-                        .filter(lane -> lane.to.equals(member))
+                        .filter(directedLink -> directedLink.to.equals(member))
                         .toList(),
                 Conditions.FAIR.withRate(rate),
                 6 * electionMillis);
     }
 
     private void connectionsReset() {
-        chronicle.note("connections between members are reset");
+        eventLog.note("connections between members are reset");
         for (String one : members) {
             for (String other : members) {
                 if (one.compareTo(other) < 0 && random.nextInt(3) > 0) {
@@ -151,17 +155,17 @@ final class NetworkFaults {
         }
     }
 
-    private void last(String what, List<Lane> lanes, Conditions conditions, int mostMillis)
+    private void last(String what, List<DirectedLink> lanes, Conditions conditions, int mostMillis)
             throws InterruptedException {
-        boolean silent = conditions.passage() == Conditions.Passage.SILENT;
-        chronicle.note(what + (silent ? ", silently" : ""));
-        lanes.forEach(lane -> network.set(lane.from, lane.to, conditions));
+        boolean silent = conditions.passage() == Conditions.LinkState.SILENT;
+        eventLog.note(what + (silent ? ", silently" : ""));
+        lanes.forEach(directedLink -> network.set(directedLink.from, directedLink.to, conditions));
         wait(mostMillis);
         if (silent && random.nextBoolean()) {
-            lanes.forEach(lane -> network.reset(lane.from, lane.to));
+            lanes.forEach(directedLink -> network.reset(directedLink.from, directedLink.to));
         }
-        lanes.forEach(lane -> network.set(lane.from, lane.to, Conditions.FAIR));
-        chronicle.note("no longer: " + what);
+        lanes.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.FAIR));
+        eventLog.note("no longer: " + what);
     }
 
     private void wait(int mostMillis) throws InterruptedException {
@@ -181,19 +185,19 @@ final class NetworkFaults {
         return members.get(random.nextInt(members.size()));
     }
 
-    private Lane pair() {
+    private DirectedLink pair() {
         int from = random.nextInt(members.size());
         int to = (from + 1 + random.nextInt(members.size() - 1)) % members.size();
-        return new Lane(members.get(from), members.get(to));
+        return new DirectedLink(members.get(from), members.get(to));
     }
 
-    private static List<Lane> both(String one, String other) {
-        return List.of(new Lane(one, other), new Lane(other, one));
+    private static List<DirectedLink> both(String one, String other) {
+        return List.of(new DirectedLink(one, other), new DirectedLink(other, one));
     }
 
     /// All lanes between `inside` and the other members. Callers that don't say who they are count as outside.
-    private List<Lane> around(List<String> inside) {
-        var lanes = new ArrayList<Lane>();
+    private List<DirectedLink> around(List<String> inside) {
+        var lanes = new ArrayList<DirectedLink>();
         for (String member : inside) {
             for (String other : members) {
                 if (!inside.contains(other)) {

@@ -18,12 +18,12 @@ final class ProcessFaults {
     private static final int CRASHES = 7;
     private static final long LONGEST_LOOP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    private final Arena arena;
+    private final FaultCluster faultCluster;
     private final Compactor compactor;
     private final int electionMillis;
 
-    ProcessFaults(Arena arena, Compactor compactor, int electionMillis) {
-        this.arena = arena;
+    ProcessFaults(FaultCluster faultCluster, Compactor compactor, int electionMillis) {
+        this.faultCluster = faultCluster;
         this.compactor = compactor;
         this.electionMillis = electionMillis;
     }
@@ -38,103 +38,103 @@ final class ProcessFaults {
         faults.add(new Fault("crash loop", 8, this::crashLoop));
         faults.add(new Fault("kill in a defragmentation", 6, this::killDefragmenting));
         faults.add(new Fault("kill in a compaction", 6, this::killCompacting));
-        if (arena.cluster().members().size() > 1) {
+        if (faultCluster.cluster().members().size() > 1) {
             faults.add(new Fault("kill a majority", 8, this::killMajority));
-            faults.add(new Fault("freeze all", 3, () -> freeze(arena.shuffled(), 2 * electionMillis)));
+            faults.add(new Fault("freeze all", 3, () -> freeze(faultCluster.shuffled(), 2 * electionMillis)));
         }
         return faults;
     }
 
     private List<Member> one() {
-        return List.of(arena.victim());
+        return List.of(faultCluster.victim());
     }
 
     private void killOne() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        arena.note("kill " + victim.name());
-        arena.kill(victim);
-        arena.anyWhile(4000);
-        arena.revive();
+        Member victim = faultCluster.victim();
+        faultCluster.note("kill " + victim.name());
+        faultCluster.kill(victim);
+        faultCluster.anyWhile(4000);
+        faultCluster.revive();
     }
 
     private void killMajority() throws IOException, InterruptedException {
-        List<Member> all = arena.shuffled();
+        List<Member> all = faultCluster.shuffled();
         List<Member> victims = all.subList(0, all.size() / 2 + 1);
-        arena.note("kill " + names(victims));
+        faultCluster.note("kill " + names(victims));
         for (Member victim : victims) {
-            arena.kill(victim);
+            faultCluster.kill(victim);
         }
-        arena.anyWhile(1000);
-        arena.revive();
+        faultCluster.anyWhile(1000);
+        faultCluster.revive();
     }
 
     private void killAll() throws IOException, InterruptedException {
-        arena.note("kill all");
-        for (Member victim : arena.shuffled()) {
-            arena.kill(victim);
+        faultCluster.note("kill all");
+        for (Member victim : faultCluster.shuffled()) {
+            faultCluster.kill(victim);
         }
-        arena.revive();
+        faultCluster.revive();
     }
 
     private void stopOne() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        arena.note("stop " + victim.name());
-        arena.stop(victim);
-        arena.anyWhile(1000);
-        arena.revive();
+        Member victim = faultCluster.victim();
+        faultCluster.note("stop " + victim.name());
+        faultCluster.stop(victim);
+        faultCluster.anyWhile(1000);
+        faultCluster.revive();
     }
 
     private void freeze(List<Member> victims, int mostMillis) throws IOException, InterruptedException {
-        arena.note("freeze " + names(victims));
+        faultCluster.note("freeze " + names(victims));
         for (Member victim : victims) {
-            arena.watchman().goes(victim);
+            faultCluster.watchman().goes(victim);
             victim.freeze();
         }
         try {
-            arena.anyWhile(mostMillis);
+            faultCluster.anyWhile(mostMillis);
         } finally {
             for (Member victim : victims) {
                 victim.thaw();
             }
         }
-        arena.note("thawed");
+        faultCluster.note("thawed");
     }
 
     private void crashLoop() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        int crashes = 2 + arena.random().nextInt(CRASHES);
-        arena.note("kill " + victim.name() + " " + crashes + " times");
+        Member victim = faultCluster.victim();
+        int crashes = 2 + faultCluster.random().nextInt(CRASHES);
+        faultCluster.note("kill " + victim.name() + " " + crashes + " times");
         long begin = System.nanoTime();
         for (int i = 0; i < crashes && System.nanoTime() - begin < LONGEST_LOOP_NANOS; i++) {
-            arena.kill(victim);
-            arena.revive(victim);
-            arena.anyWhile(arena.startMillis());
+            faultCluster.kill(victim);
+            faultCluster.revive(victim);
+            faultCluster.anyWhile(faultCluster.startMillis());
         }
-        arena.kill(victim);
-        arena.revive();
+        faultCluster.kill(victim);
+        faultCluster.revive();
     }
 
     private void killDefragmenting() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        arena.note("kill " + victim.name() + " in a defragmentation");
+        Member victim = faultCluster.victim();
+        faultCluster.note("kill " + victim.name() + " in a defragmentation");
         ListenableFuture<DefragmentResponse> call = MaintenanceGrpc.newFutureStub(
-                        arena.cluster().direct(victim).channel())
+                        faultCluster.cluster().direct(victim).channel())
                 .defragment(DefragmentRequest.getDefaultInstance());
-        arena.anyWhile(30);
-        arena.kill(victim);
+        faultCluster.anyWhile(30);
+        faultCluster.kill(victim);
         call.cancel(true);
-        arena.anyWhile(500);
-        arena.revive();
+        faultCluster.anyWhile(500);
+        faultCluster.revive();
     }
 
     private void killCompacting() throws IOException, InterruptedException {
-        Member victim = arena.victim();
-        arena.note("kill " + victim.name() + " in a compaction");
-        compactor.compact(arena.cluster().direct(victim).channel(), victim.name());
-        arena.anyWhile(60);
-        arena.kill(victim);
-        arena.anyWhile(500);
-        arena.revive();
+        Member victim = faultCluster.victim();
+        faultCluster.note("kill " + victim.name() + " in a compaction");
+        compactor.compact(faultCluster.cluster().direct(victim).channel(), victim.name());
+        faultCluster.anyWhile(60);
+        faultCluster.kill(victim);
+        faultCluster.anyWhile(500);
+        faultCluster.revive();
     }
 
     private static String names(List<Member> members) {

@@ -1,50 +1,52 @@
 package dev.cetera.lab.campaign;
 
-import dev.cetera.lab.workload.Kind;
-import dev.cetera.lab.workload.Tally;
+import dev.cetera.lab.workload.OperationKind;
+import dev.cetera.lab.workload.OutcomeCounts;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 
-/// A [Tale] as a table.
+/// A [CampaignStats] as a table.
 final class Report {
     private Report() {}
 
-    static String of(Tale tale) {
+    static String of(CampaignStats campaignStats) {
         var text = new StringBuilder();
         text.append(String.format(Locale.ROOT, "%n%-28s %10s %10s %10s%n", "calls", "answered", "refused", "unknown"));
-        var all = new Tally.Row(0, 0, 0);
-        for (var entry : new EnumMap<Kind, Tally.Row>(tale.calls()).entrySet()) {
-            Tally.Row row = entry.getValue();
+        var all = new OutcomeCounts.Row(0, 0, 0);
+        for (var entry : new EnumMap<OperationKind, OutcomeCounts.Row>(campaignStats.calls()).entrySet()) {
+            OutcomeCounts.Row row = entry.getValue();
             line(text, entry.getKey().toString().toLowerCase(Locale.ROOT).replace('_', ' '), row);
-            all = new Tally.Row(
+            all = new OutcomeCounts.Row(
                     all.answered() + row.answered(), all.refused() + row.refused(), all.unknown() + row.unknown());
         }
         line(text, "all", all);
         text.append(String.format(Locale.ROOT, "%n%-28s %10s%n", "faults", "times"));
-        new TreeMap<>(tale.faults())
+        new TreeMap<>(campaignStats.faults())
                 .forEach((fault, count) -> text.append(String.format(Locale.ROOT, "%-28s %,10d%n", fault, count)));
-        text.append(String.format(Locale.ROOT, "%-28s %,10d%n", "all", tale.faultCount()));
+        text.append(String.format(Locale.ROOT, "%-28s %,10d%n", "all", campaignStats.faultCount()));
         text.append(String.format(
                 Locale.ROOT,
                 "%nelections: %s%nno write for more than an election timeout: %s%n"
                         + "watches: %,d events over %,d streams; snapshots to members: %,d; databases compared: %,d%n"
                         + "%d %s: all promises kept%s%n",
-                spread(tale.elections()),
-                spread(tale.outages()),
-                tale.events(),
-                tale.legs(),
-                tale.snapshots(),
-                tale.compared(),
-                tale.rounds(),
-                tale.rounds() == 1 ? "round" : "rounds",
-                tale.undecided() == 0 ? "" : "; " + tale.undecided() + " too tangled to be judged in full"));
+                spread(campaignStats.elections()),
+                spread(campaignStats.outages()),
+                campaignStats.events(),
+                campaignStats.legs(),
+                campaignStats.snapshots(),
+                campaignStats.compared(),
+                campaignStats.rounds(),
+                campaignStats.rounds() == 1 ? "round" : "rounds",
+                campaignStats.undecided() == 0
+                        ? ""
+                        : "; " + campaignStats.undecided() + " too tangled to be judged in full"));
         return text.toString();
     }
 
-    private static void line(StringBuilder text, String name, Tally.Row row) {
+    private static void line(StringBuilder text, String name, OutcomeCounts.Row row) {
         text.append(String.format(
                 Locale.ROOT, "%-28s %,10d %,10d %,10d%n", name, row.answered(), row.refused(), row.unknown()));
     }

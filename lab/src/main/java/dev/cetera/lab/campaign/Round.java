@@ -3,15 +3,15 @@ package dev.cetera.lab.campaign;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.disk.Disk;
-import dev.cetera.lab.check.SameState;
-import dev.cetera.lab.check.Slack;
+import dev.cetera.lab.check.ReplicaConsistency;
+import dev.cetera.lab.check.TimeTolerance;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.proxy.Network;
+import dev.cetera.lab.workload.DurationRange;
 import dev.cetera.lab.workload.Profile;
-import dev.cetera.lab.workload.Span;
 import dev.cetera.lab.workload.Workload;
 import dev.cetera.testkit.Await;
 import java.io.IOException;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// well again, and everything must get done; then what the clients were told and what the members hold is held
 /// against the promises.
 ///
-/// Confined to the thread that runs it, which is the one that strikes processes and machines; [Weather]
+/// Confined to the thread that runs it, which is the one that strikes processes and machines; [NetworkFaultInjector]
 /// troubles the network meanwhile.
 final class Round {
     /// Snapshots and log compaction are part of the trial.
@@ -64,10 +64,10 @@ final class Round {
 
     private final Random clientsRandom;
     private final Network network = new Network();
-    private final Chronicle chronicle;
+    private final EventLog eventLog;
     private final Consumer<String> status;
     private final Map<Member, SmallDisk> disks = new HashMap<>();
-    private final Map<Member, Clock> clocks = new HashMap<>();
+    private final Map<Member, FakeTimeClock> clocks = new HashMap<>();
     private @Nullable History history;
 
     private Round(Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
@@ -77,25 +77,26 @@ final class Round {
         this.random = new Random(seed);
         this.clientsRandom = new Random(~seed);
         this.status = status;
-        this.chronicle = new Chronicle(directory.resolve("events.txt"), System.nanoTime(), say);
+        this.eventLog = new EventLog(directory.resolve("events.txt"), System.nanoTime(), say);
     }
 
     /// Gives back what was seen, or throws an [AssertionError] that says which promise was broken, or what else
     /// went wrong; then all that shows it is in `directory`. Meanwhile `say` gets a line for each event, and
     /// `status` twice a second what is going on.
-    static Tale run(Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
+    static CampaignStats run(
+            Settings settings, long seed, Path directory, Consumer<String> say, Consumer<String> status)
             throws IOException, InterruptedException {
         var round = new Round(settings, seed, directory, say, status);
         try (Network _ = round.network) {
             return round.run();
         } catch (IOException | RuntimeException | Error broken) {
             awaitEndAfterCtrlC();
-            round.chronicle.note(broken.toString());
-            round.chronicle.note("to try it again: " + settings.again(seed));
+            round.eventLog.note(broken.toString());
+            round.eventLog.note("to try it again: " + settings.again(seed));
             round.keepEvidence(broken);
             throw broken instanceof AssertionError promise ? promise : new AssertionError(broken.toString(), broken);
         } finally {
-            round.chronicle.close();
+            round.eventLog.close();
             round.disks.values().forEach(SmallDisk::close);
         }
     }
@@ -113,16 +114,16 @@ final class Round {
     /// As far as there is room for it: what was wrong is told in any case.
     private void keepEvidence(Throwable broken) {
         try {
-            new Evidence(directory).keep(broken, history);
+            new FailureArtifacts(directory).keep(broken, history);
             for (SmallDisk disk : disks.values()) {
                 disk.keep();
             }
         } catch (IOException e) {
-            chronicle.note("not all that shows it could be kept: " + e);
+            eventLog.note("not all that shows it could be kept: " + e);
         }
     }
 
-    private Tale run() throws IOException, InterruptedException {
+    private CampaignStats run() throws IOException, InterruptedException {
         List<String> flags = List.of(
                 "--snapshot-count=" + SNAPSHOT_COUNT,
                 "--election-timeout=" + settings.electionMillis(),
@@ -133,51 +134,54 @@ final class Round {
             cluster.start(cluster.members().stream().map(programs::get).toList());
             int startMillis = Math.toIntExact((System.nanoTime() - begin) / 1_000_000);
             cluster.introduce(network);
-            try (Watchman watchman = Watchman.over(cluster.members());
-                    LiveStage stage = new LiveStage();
-                    LiveDoors doors = new LiveDoors(cluster.members(), stage.executor())) {
+            try (LeaderMonitor leaderMonitor = LeaderMonitor.over(cluster.members());
+                    LiveScheduler stage = new LiveScheduler();
+                    LiveEndpoints doors = new LiveEndpoints(cluster.members(), stage.executor())) {
                 var workload = new Workload(stage, doors, profile(), clientsRandom);
-                var arena = new Arena(cluster, network, watchman, chronicle, random, programs, startMillis);
-                return run(arena, stage, workload);
+                var faultCluster =
+                        new FaultCluster(cluster, network, leaderMonitor, eventLog, random, programs, startMillis);
+                return run(faultCluster, stage, workload);
             }
         }
     }
 
-    private Tale run(Arena arena, LiveStage stage, Workload workload) throws IOException, InterruptedException {
-        var compactor = new Compactor(arena.watchman()::revision, random);
+    private CampaignStats run(FaultCluster faultCluster, LiveScheduler stage, Workload workload)
+            throws IOException, InterruptedException {
+        var compactor = new Compactor(faultCluster.watchman()::revision, random);
         stage.in(0, workload::begin);
         stage.in(STATUS_NANOS, () -> beat(stage, workload, 0));
         try {
-            trouble(arena, compactor);
-            heal(arena);
+            trouble(faultCluster, compactor);
+            heal(faultCluster);
             history = settled(stage, workload, compactor);
         } finally {
             if (history == null) {
                 history = compactor.into(stage.ask(() -> workload.history(false, settings.members())));
             }
         }
-        var slack = new Slack(CLOCK_RATE, OVERDUE_NANOS, arena.watchman().upheavals());
-        chronicle.note("comparing the members");
-        var _ = arena.cluster().awaitSame();
-        int compared = compared(arena);
-        if (settings.leavings() == Settings.Leavings.KEPT) {
-            new Evidence(directory).keep(history);
+        var timeTolerance = new TimeTolerance(
+                CLOCK_RATE, OVERDUE_NANOS, faultCluster.watchman().upheavals());
+        eventLog.note("comparing the members");
+        var _ = faultCluster.cluster().awaitSame();
+        int compared = compared(faultCluster);
+        if (settings.leavings() == Settings.FileRetention.KEPT) {
+            new FailureArtifacts(directory).keep(history);
         }
-        chronicle.note("checking " + history.operations().size() + " calls");
-        return new Judgement(settings, history, slack)
+        eventLog.note("checking " + history.operations().size() + " calls");
+        return new HistoryEvaluation(settings, history, timeTolerance)
                 .tale(
                         stage.ask(workload::tally),
-                        chronicle.faults(),
-                        arena.watchman().elections(),
+                        eventLog.faults(),
+                        faultCluster.watchman().elections(),
                         compared,
-                        snapshots(arena.cluster()));
+                        snapshots(faultCluster.cluster()));
     }
 
     /// Half of all clusters or so have small disks, and half have clocks of their own, where that can be.
     private Map<Member, Program> equip(Cluster cluster) throws IOException, InterruptedException {
-        boolean small = random.nextBoolean() && settings.means().contains(Settings.Means.DISKS);
-        boolean timed = random.nextBoolean() && settings.means().contains(Settings.Means.CLOCKS);
-        Path library = timed ? Clock.library() : null;
+        boolean small = random.nextBoolean() && settings.means().contains(Settings.Capability.DISKS);
+        boolean timed = random.nextBoolean() && settings.means().contains(Settings.Capability.CLOCKS);
+        Path library = timed ? FakeTimeClock.library() : null;
         var programs = new HashMap<Member, Program>();
         for (Member member : cluster.members()) {
             programs.put(member, settings.program());
@@ -185,9 +189,9 @@ final class Round {
                 disks.put(member, SmallDisk.mount(member.dataDir()));
             }
             if (library != null) {
-                Clock clock = new Clock(library, directory.resolve(member.name() + ".clock"));
-                clocks.put(member, clock);
-                programs.put(member, clock.of(settings.program()));
+                FakeTimeClock fakeTimeClock = new FakeTimeClock(library, directory.resolve(member.name() + ".clock"));
+                clocks.put(member, fakeTimeClock);
+                programs.put(member, fakeTimeClock.of(settings.program()));
             }
         }
         return programs;
@@ -203,8 +207,8 @@ final class Round {
                 usual.keys(),
                 usual.counters(),
                 usual.leases(),
-                Span.ofMillis(1, 20 + clientsRandom.nextInt(100)),
-                Span.ofMillis(100, 6000),
+                DurationRange.ofMillis(1, 20 + clientsRandom.nextInt(100)),
+                DurationRange.ofMillis(100, 6000),
                 usual.largestValue(),
                 usual.leastTtl(),
                 usual.mostTtl(),
@@ -218,47 +222,48 @@ final class Round {
     }
 
     /// In the clients' thread.
-    private void beat(LiveStage stage, Workload workload, int before) {
+    private void beat(LiveScheduler stage, Workload workload, int before) {
         var total = workload.tally().total();
         int calls = total.answered() + total.refused() + total.unknown();
         int faults =
-                chronicle.faults().values().stream().mapToInt(Integer::intValue).sum();
+                eventLog.faults().values().stream().mapToInt(Integer::intValue).sum();
         status.accept(String.format(
-                "%d faults, %,d calls, %,d/s  %s", faults, calls, 2 * (calls - before), chronicle.current()));
+                "%d faults, %,d calls, %,d/s  %s", faults, calls, 2 * (calls - before), eventLog.current()));
         stage.in(STATUS_NANOS, () -> beat(stage, workload, calls));
     }
 
-    private void trouble(Arena arena, Compactor compactor) throws IOException, InterruptedException {
-        var faults = new ArrayList<Fault>(new ProcessFaults(arena, compactor, settings.electionMillis()).all());
-        faults.addAll(new SnapshotFaults(arena).all());
-        faults.addAll(new DiskFaults(arena, disks).all());
-        faults.addAll(new ClockFaults(arena, clocks).all());
+    private void trouble(FaultCluster faultCluster, Compactor compactor) throws IOException, InterruptedException {
+        var faults = new ArrayList<Fault>(new ProcessFaults(faultCluster, compactor, settings.electionMillis()).all());
+        faults.addAll(new SnapshotFaults(faultCluster).all());
+        faults.addAll(new DiskFaults(faultCluster, disks).all());
+        faults.addAll(new ClockFaults(faultCluster, clocks).all());
         // Something to lose.
-        arena.anyWhile(2000);
+        faultCluster.anyWhile(2000);
         long begin = System.nanoTime();
-        try (var _ = new Weather(arena, chronicle, new Random(random.nextLong()), settings.electionMillis())) {
+        try (var _ = new NetworkFaultInjector(
+                faultCluster, eventLog, new Random(random.nextLong()), settings.electionMillis())) {
             while (System.nanoTime() - begin < settings.round().toNanos()) {
                 // Who has ended since the last fault is no victim of the next one.
-                arena.revive();
+                faultCluster.revive();
                 Fault fault = Fault.any(faults, random);
-                chronicle.begins(fault.name());
+                eventLog.begins(fault.name());
                 fault.deed().happen();
-                chronicle.ends(fault.name());
+                eventLog.ends(fault.name());
                 if (random.nextInt(4) > 0) {
                     // On a busy machine members take a while to come up: most faults are to strike them later than
                     // that.
-                    var _ = arena.becomesHealthy(RECOVERY_NANOS);
+                    var _ = faultCluster.becomesHealthy(RECOVERY_NANOS);
                 }
-                arena.anyWhile(3000);
+                faultCluster.anyWhile(3000);
             }
         }
     }
 
     /// No more troubles; everybody is there again, and serves.
-    private void heal(Arena arena) throws IOException, InterruptedException {
-        chronicle.note("all is well again");
-        arena.revive();
-        Cluster cluster = arena.cluster();
+    private void heal(FaultCluster faultCluster) throws IOException, InterruptedException {
+        eventLog.note("all is well again");
+        faultCluster.revive();
+        Cluster cluster = faultCluster.cluster();
         for (Member member : cluster.members()) {
             member.awaitHealthy(Cluster.PATIENCE);
         }
@@ -271,7 +276,7 @@ final class Round {
     }
 
     /// Lets everything that is under way end, and gives back the history of all.
-    private History settled(LiveStage stage, Workload workload, Compactor compactor) throws InterruptedException {
+    private History settled(LiveScheduler stage, Workload workload, Compactor compactor) throws InterruptedException {
         stage.in(0, workload::goOnInPeace);
         TimeUnit.MILLISECONDS.sleep(PEACE_MILLIS);
         stage.in(0, workload::end);
@@ -294,8 +299,8 @@ final class Round {
     /// Kills all members once they have applied and written down the same, and compares their databases. Gives
     /// back how many were found to be the same as another one. Those that a lease ended after all differ in
     /// their index, and are not compared.
-    private int compared(Arena arena) throws IOException, InterruptedException {
-        Cluster cluster = arena.cluster();
+    private int compared(FaultCluster faultCluster) throws IOException, InterruptedException {
+        Cluster cluster = faultCluster.cluster();
         var last = new AtomicLong();
         cluster.eventually("a last write is acknowledged", () -> {
             last.set(cluster.direct(cluster.member(0))
@@ -312,18 +317,20 @@ final class Round {
         }
         TimeUnit.MILLISECONDS.sleep(COMMIT_MILLIS);
         for (Member member : cluster.members()) {
-            arena.kill(member);
+            faultCluster.kill(member);
         }
-        var digests = new ArrayList<SameState.Digest>();
+        var digests = new ArrayList<ReplicaConsistency.Digest>();
         for (Member member : cluster.members()) {
-            digests.add(
-                    SameState.of(member.name(), Disk.real(), member.dataDir().resolve("member/snap/db")));
+            digests.add(ReplicaConsistency.of(
+                    member.name(), Disk.real(), member.dataDir().resolve("member/snap/db")));
         }
-        SameState.difference(digests).ifPresent(difference -> {
-            throw new AssertionError("SameState: " + difference);
+        ReplicaConsistency.difference(digests).ifPresent(difference -> {
+            throw new AssertionError("ReplicaConsistency: " + difference);
         });
-        long different =
-                digests.stream().map(SameState.Digest::index).distinct().count();
+        long different = digests.stream()
+                .map(ReplicaConsistency.Digest::index)
+                .distinct()
+                .count();
         return Math.toIntExact(digests.size() - different);
     }
 

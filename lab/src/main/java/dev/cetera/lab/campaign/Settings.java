@@ -23,10 +23,10 @@ public record Settings(
         Duration electionTimeout,
         long seed,
         Path directory,
-        Set<Means> means,
-        Leavings leavings) {
+        Set<Capability> means,
+        FileRetention leavings) {
     /// What can be done to members on some machines only.
-    public enum Means {
+    public enum Capability {
         /// File systems can be mounted: disks run full.
         DISKS,
         /// Processes can be lied to about the time of the day: clocks are set.
@@ -34,7 +34,7 @@ public record Settings(
     }
 
     /// Whether files stay.
-    public enum Leavings {
+    public enum FileRetention {
         KEPT,
         DELETED
     }

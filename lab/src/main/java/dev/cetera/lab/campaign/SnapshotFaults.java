@@ -7,8 +7,8 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.lab.proxy.Conditions;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -31,14 +31,14 @@ final class SnapshotFaults {
     private static final long SNAPSHOT_SECONDS = 10;
     private static final ByteString NEVER_WRITTEN = ByteString.copyFromUtf8("never written");
 
-    private final Arena arena;
+    private final FaultCluster faultCluster;
 
-    SnapshotFaults(Arena arena) {
-        this.arena = arena;
+    SnapshotFaults(FaultCluster faultCluster) {
+        this.faultCluster = faultCluster;
     }
 
     List<Fault> all() {
-        return arena.cluster().members().size() < 3
+        return faultCluster.cluster().members().size() < 3
                 ? List.of()
                 : List.of(
                         new Fault("receiver of a snapshot killed", 6, () -> lag(this::killReceiver)),
@@ -46,69 +46,70 @@ final class SnapshotFaults {
                         new Fault("snapshot broken off", 5, () -> lag(receiver -> {})));
     }
 
-    private interface Then {
+    private interface FollowUp {
         void happen(Member receiver) throws IOException, InterruptedException;
     }
 
-    private void lag(Then then) throws IOException, InterruptedException {
-        Member receiver = arena.follower();
-        arena.networkTurn().lock();
+    private void lag(FollowUp followUp) throws IOException, InterruptedException {
+        Member receiver = faultCluster.follower();
+        faultCluster.networkTurn().lock();
         try {
-            if (!arena.becomesHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
-                arena.note("nobody can be spared");
+            if (!faultCluster.becomesHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
+                faultCluster.note("nobody can be spared");
                 return;
             }
-            arena.kill(receiver);
+            faultCluster.kill(receiver);
             int filled = fill(receiver);
-            arena.note(receiver.name() + " is down and lags by " + filled + " entries");
-            int seen = arena.network().snapshotsTo(receiver.name());
+            faultCluster.note(receiver.name() + " is down and lags by " + filled + " entries");
+            int seen = faultCluster.network().snapshotsTo(receiver.name());
             // Slow enough to be hit in its middle; the first one is broken off.
             var slow = Conditions.FAIR
-                    .withRate(100_000 + arena.random().nextInt(900_000))
-                    .withSnapshotsBrokenAfter(1 + arena.random().nextInt(150_000));
-            for (Member sender : arena.cluster().others(receiver)) {
-                arena.network().set(sender.name(), receiver.name(), slow);
+                    .withRate(100_000 + faultCluster.random().nextInt(900_000))
+                    .withSnapshotsBrokenAfter(1 + faultCluster.random().nextInt(150_000));
+            for (Member sender : faultCluster.cluster().others(receiver)) {
+                faultCluster.network().set(sender.name(), receiver.name(), slow);
             }
-            arena.revive(receiver);
-            boolean begun =
-                    arena.network().awaitSnapshot(receiver.name(), seen, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
-            arena.note(begun ? "a snapshot is on its way to " + receiver.name() : "no snapshot was needed");
-            arena.anyWhile(300);
-            then.happen(receiver);
+            faultCluster.revive(receiver);
+            boolean begun = faultCluster
+                    .network()
+                    .awaitSnapshot(receiver.name(), seen, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
+            faultCluster.note(begun ? "a snapshot is on its way to " + receiver.name() : "no snapshot was needed");
+            faultCluster.anyWhile(300);
+            followUp.happen(receiver);
         } finally {
-            for (Member sender : arena.cluster().others(receiver)) {
-                arena.network().set(sender.name(), receiver.name(), Conditions.FAIR);
+            for (Member sender : faultCluster.cluster().others(receiver)) {
+                faultCluster.network().set(sender.name(), receiver.name(), Conditions.FAIR);
             }
-            arena.networkTurn().unlock();
+            faultCluster.networkTurn().unlock();
         }
     }
 
     private void killReceiver(Member receiver) throws IOException, InterruptedException {
-        arena.note("kill " + receiver.name());
-        arena.kill(receiver);
-        arena.anyWhile(500);
-        arena.revive(receiver);
+        faultCluster.note("kill " + receiver.name());
+        faultCluster.kill(receiver);
+        faultCluster.anyWhile(500);
+        faultCluster.revive(receiver);
     }
 
     private void killSender(Member receiver) throws IOException, InterruptedException {
-        Member leader = arena.watchman().leader();
+        Member leader = faultCluster.watchman().leader();
         if (leader != null && leader != receiver) {
-            arena.note("kill " + leader.name());
-            arena.kill(leader);
-            arena.anyWhile(1000);
-            arena.revive(leader);
+            faultCluster.note("kill " + leader.name());
+            faultCluster.kill(leader);
+            faultCluster.anyWhile(1000);
+            faultCluster.revive(leader);
         }
     }
 
     /// Many entries that change nothing: transactions that would write if what is never true were. Gives back
     /// how many were answered.
     private int fill(Member but) throws InterruptedException {
-        Member through = arena.watchman().awaitLeaderBut(but, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
+        Member through = faultCluster.watchman().awaitLeaderBut(but, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
         if (through == null) {
             return 0;
         }
-        Direct direct = arena.cluster().direct(through);
-        direct.channel().resetConnectBackoff();
+        RawConnection rawConnection = faultCluster.cluster().direct(through);
+        rawConnection.channel().resetConnectBackoff();
         var request = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(NEVER_WRITTEN)
@@ -118,7 +119,7 @@ final class SnapshotFaults {
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder().setKey(NEVER_WRITTEN)))
                 .build();
-        var kv = KVGrpc.newStub(direct.channel()).withDeadlineAfter(FILL_SECONDS, TimeUnit.SECONDS);
+        var kv = KVGrpc.newStub(rawConnection.channel()).withDeadlineAfter(FILL_SECONDS, TimeUnit.SECONDS);
         var free = new Semaphore(IN_FLIGHT);
         var answered = new AtomicInteger();
         for (int sent = 0; answered.get() < ENTRIES && sent < 2 * ENTRIES; sent++) {

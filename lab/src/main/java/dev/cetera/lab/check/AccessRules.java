@@ -26,8 +26,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
-import dev.cetera.lab.model.Access;
-import dev.cetera.lab.model.Access.Use;
+import dev.cetera.lab.model.AuthModel;
+import dev.cetera.lab.model.AuthModel.Use;
 import dev.cetera.lab.model.KeyRange;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -99,9 +99,9 @@ public final class AccessRules {
     }
 
     /// What a request needs.
-    private record Need(Use use, KeyRange range) {
-        static Need of(Use use, ByteString key, ByteString end) {
-            return new Need(use, KeyRange.of(key, end));
+    private record RequiredPermission(Use use, KeyRange range) {
+        static RequiredPermission of(Use use, ByteString key, ByteString end) {
+            return new RequiredPermission(use, KeyRange.of(key, end));
         }
     }
 
@@ -242,7 +242,7 @@ public final class AccessRules {
         if (isRoots || Requests.isAboutAccounts(operation.request()) || Requests.isSerializable(operation.request())) {
             return;
         }
-        var needs = new ArrayList<Need>();
+        var needs = new ArrayList<RequiredPermission>();
         addNeeds(operation.request(), needs);
         switch (operation.outcome()) {
             case Outcome.Answered _ -> {
@@ -299,22 +299,25 @@ public final class AccessRules {
         }
     }
 
-    private void requireRights(Operation operation, List<Need> needs) {
-        for (var need : needs) {
-            var ranges = ranges(operation.user(), need.use(), changes -> changes.mayHold(change(operation)));
-            if (!Access.covers(ranges, need.range())) {
+    private void requireRights(Operation operation, List<RequiredPermission> needs) {
+        for (var requiredPermission : needs) {
+            var ranges =
+                    ranges(operation.user(), requiredPermission.use(), changes -> changes.mayHold(change(operation)));
+            if (!AuthModel.covers(ranges, requiredPermission.range())) {
                 throw new Violation(
                         NAME,
-                        Transcript.line(operation) + ": there was no right to " + need.use() + " " + need.range(),
+                        Transcript.line(operation) + ": there was no right to " + requiredPermission.use() + " "
+                                + requiredPermission.range(),
                         history);
             }
         }
     }
 
-    private void requireReason(Operation operation, List<Need> needs) {
-        boolean hadAll = needs.stream().allMatch(need -> {
-            var ranges = ranges(operation.user(), need.use(), changes -> changes.holds(change(operation)));
-            return Access.covers(ranges, need.range());
+    private void requireReason(Operation operation, List<RequiredPermission> needs) {
+        boolean hadAll = needs.stream().allMatch(requiredPermission -> {
+            var ranges =
+                    ranges(operation.user(), requiredPermission.use(), changes -> changes.holds(change(operation)));
+            return AuthModel.covers(ranges, requiredPermission.range());
         });
         if (hadAll) {
             throw new Violation(NAME, Transcript.line(operation) + ": all rights to it were there", history);
@@ -326,7 +329,7 @@ public final class AccessRules {
         var ranges = new ArrayList<KeyRange>();
         facts.forEach((fact, changes) -> {
             if (fact instanceof Fact.Granted(var role, var permission)
-                    && Access.isFor(permission, use)
+                    && AuthModel.isFor(permission, use)
                     && isThere.test(changes)
                     && isThere.test(facts.getOrDefault(new Fact.Member(user, role), new Changes()))) {
                 ranges.add(KeyRange.of(permission.getKey(), permission.getRangeEnd()));
@@ -337,24 +340,24 @@ public final class AccessRules {
 
     // ---- what requests need ----
 
-    private static void addNeeds(Message request, List<Need> needs) {
+    private static void addNeeds(Message request, List<RequiredPermission> needs) {
         switch (request) {
             case PutRequest put -> {
-                needs.add(Need.of(Use.WRITE, put.getKey(), ByteString.EMPTY));
+                needs.add(RequiredPermission.of(Use.WRITE, put.getKey(), ByteString.EMPTY));
                 if (put.getPrevKv()) {
-                    needs.add(Need.of(Use.READ, put.getKey(), ByteString.EMPTY));
+                    needs.add(RequiredPermission.of(Use.READ, put.getKey(), ByteString.EMPTY));
                 }
             }
             case DeleteRangeRequest delete -> {
-                needs.add(Need.of(Use.WRITE, delete.getKey(), delete.getRangeEnd()));
+                needs.add(RequiredPermission.of(Use.WRITE, delete.getKey(), delete.getRangeEnd()));
                 if (delete.getPrevKv()) {
-                    needs.add(Need.of(Use.READ, delete.getKey(), delete.getRangeEnd()));
+                    needs.add(RequiredPermission.of(Use.READ, delete.getKey(), delete.getRangeEnd()));
                 }
             }
-            case RangeRequest range -> needs.add(Need.of(Use.READ, range.getKey(), range.getRangeEnd()));
+            case RangeRequest range -> needs.add(RequiredPermission.of(Use.READ, range.getKey(), range.getRangeEnd()));
             case TxnRequest txn -> {
                 for (var compare : txn.getCompareList()) {
-                    needs.add(Need.of(Use.READ, compare.getKey(), compare.getRangeEnd()));
+                    needs.add(RequiredPermission.of(Use.READ, compare.getKey(), compare.getRangeEnd()));
                 }
                 txn.getSuccessList().forEach(op -> addNeeds(op, needs));
                 txn.getFailureList().forEach(op -> addNeeds(op, needs));
@@ -364,7 +367,7 @@ public final class AccessRules {
     }
 
     /// In both branches, and at every depth.
-    private static void addNeeds(RequestOp op, List<Need> needs) {
+    private static void addNeeds(RequestOp op, List<RequiredPermission> needs) {
         switch (op.getRequestCase()) {
             case REQUEST_RANGE -> addNeeds(op.getRequestRange(), needs);
             case REQUEST_PUT -> addNeeds(op.getRequestPut(), needs);

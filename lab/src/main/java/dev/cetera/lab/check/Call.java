@@ -95,7 +95,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             // What was proposed before the alarm is applied all the same.
             return unknown(operation);
         }
-        return BY_STATE.contains(text) && Validity.refusal(operation.request()) == null
+        return BY_STATE.contains(text) && RequestValidity.refusal(operation.request()) == null
                 ? of(operation, Kind.REFUSED, operation.request(), operation.ended(), 1, ANY)
                 : null;
     }
@@ -110,7 +110,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             case LeaseRevokeRequest _ -> true;
             default -> false;
         };
-        return without || Validity.refusal(operation.request()) != null
+        return without || RequestValidity.refusal(operation.request()) != null
                 ? null
                 : of(operation, Kind.UNKNOWN, operation.request(), Operation.NEVER, 1, ANY);
     }

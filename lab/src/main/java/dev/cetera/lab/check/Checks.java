@@ -12,43 +12,43 @@ public final class Checks {
 
     /// Holds a history against every promise.
     ///
-    /// @return what happened; to be asked whether it [is decided][Story#isDecided]
+    /// @return what happened; to be asked whether it [is decided][Linearization#isDecided]
     /// @throws Violation of the first promise that is found broken, with the smallest history that still
     ///     breaks it
-    public static Story check(History history, Slack slack) {
+    public static Linearization check(History history, TimeTolerance timeTolerance) {
         try {
-            return checkOnce(history, slack);
+            return checkOnce(history, timeTolerance);
         } catch (Violation violation) {
-            throw violation.shownBy(Shrinking.shrink(violation, slack));
+            throw violation.shownBy(HistoryShrinker.shrink(violation, timeTolerance));
         }
     }
 
     /// As [#check], and a violation carries the whole history.
-    static Story checkOnce(History history, Slack slack) {
-        return checkOnce(history, slack, StrictSerializability.MAX_STEPS);
+    static Linearization checkOnce(History history, TimeTolerance timeTolerance) {
+        return checkOnce(history, timeTolerance, StrictSerializability.MAX_STEPS);
     }
 
-    static Story checkOnce(History history, Slack slack, int maxSteps) {
+    static Linearization checkOnce(History history, TimeTolerance timeTolerance, int maxSteps) {
         RevisionAlgebra.check(history);
         AccessRules.check(history);
-        var story = StrictSerializability.check(history, Set.of(), maxSteps);
+        var linearization = StrictSerializability.check(history, Set.of(), maxSteps);
         var excluded = new HashSet<LeaseEnd>();
-        while (story.isDecided()) {
-            WatchGuarantees.check(history, story);
-            var doubt = LeaseRules.check(history, story, slack);
-            if (doubt == null) {
-                return story;
+        while (linearization.isDecided()) {
+            WatchGuarantees.check(history, linearization);
+            var tentativeViolation = LeaseRules.check(history, linearization, timeTolerance);
+            if (tentativeViolation == null) {
+                return linearization;
             }
             // Who made a revision that nobody saw may be anybody's guess: is there a story without this one?
-            if (excluded.size() == MAX_DOUBTS || !excluded.add(doubt.end())) {
-                throw doubt.violation();
+            if (excluded.size() == MAX_DOUBTS || !excluded.add(tentativeViolation.end())) {
+                throw tentativeViolation.violation();
             }
             try {
-                story = StrictSerializability.check(history, excluded, maxSteps);
+                linearization = StrictSerializability.check(history, excluded, maxSteps);
             } catch (Violation _) {
-                throw doubt.violation();
+                throw tentativeViolation.violation();
             }
         }
-        return story;
+        return linearization;
     }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// What etcd promises of leases:
 ///
 /// - None ends by itself before its time is over, counted from when its last acknowledged renewal was sent.
-/// - None lives on for long after the last moment when it may have been renewed: [Slack] says for how long.
+/// - None lives on for long after the last moment when it may have been renewed: [TimeTolerance] says for how long.
 /// - Who was told that a lease is gone is not told later that it was renewed.
 /// - A renewal and a question for the time left name the time that was granted; a lease that is gone has
 ///   neither time nor keys; the keys that are named were attached at one revision,
@@ -45,48 +45,49 @@ public final class LeaseRules {
     private static final long SECOND = 1_000_000_000;
 
     private final History history;
-    private final Story story;
-    private final Slack slack;
-    private final TreeMap<Long, LeaseLife> leases = new TreeMap<>();
+    private final Linearization linearization;
+    private final TimeTolerance timeTolerance;
+    private final TreeMap<Long, LeaseLifecycle> leases = new TreeMap<>();
     private boolean unknownIds;
 
-    private LeaseRules(History history, Story story, Slack slack) {
+    private LeaseRules(History history, Linearization linearization, TimeTolerance timeTolerance) {
         this.history = history;
-        this.story = story;
-        this.slack = slack;
+        this.linearization = linearization;
+        this.timeTolerance = timeTolerance;
     }
 
     /// A promise about a lease is broken, unless the story is wrong in one thing: a revision is not the end of
     /// the lease.
-    record Doubt(LeaseEnd end, Violation violation) {}
+    record TentativeViolation(LeaseEnd end, Violation violation) {}
 
     /// Holds all that was said of leases against each other.
     ///
-    /// @param story of the same history, decided
+    /// @param linearization of the same history, decided
     /// @return null when all promises are kept
     /// @throws Violation when a promise about a lease is broken
-    static @Nullable Doubt check(History history, Story story, Slack slack) {
-        return new LeaseRules(history, story, slack).check();
+    static @Nullable TentativeViolation check(
+            History history, Linearization linearization, TimeTolerance timeTolerance) {
+        return new LeaseRules(history, linearization, timeTolerance).check();
     }
 
-    private @Nullable Doubt check() {
+    private @Nullable TentativeViolation check() {
         history.operations().forEach(this::note);
-        for (var chapter : story.chapters()) {
-            if (chapter.lease() != 0) {
-                life(chapter.lease()).ended(chapter);
+        for (var revisionRecord : linearization.chapters()) {
+            if (revisionRecord.lease() != 0) {
+                life(revisionRecord.lease()).ended(revisionRecord);
             }
         }
         if (history.settled()) {
             noteKeysAtTheEnd();
         }
         for (var life : leases.values()) {
-            var complaint = life.complaint(slack);
-            if (complaint != null) {
-                var violation = violation("lease " + Long.toHexString(life.id()) + ": " + complaint.text());
-                if (complaint.end() == 0) {
+            var failure = life.complaint(timeTolerance);
+            if (failure != null) {
+                var violation = violation("lease " + Long.toHexString(life.id()) + ": " + failure.text());
+                if (failure.end() == 0) {
                     throw violation;
                 }
-                return new Doubt(new LeaseEnd(life.id(), complaint.end()), violation);
+                return new TentativeViolation(new LeaseEnd(life.id(), failure.end()), violation);
             }
         }
         history.operations().forEach(this::checkAnswer);
@@ -97,8 +98,8 @@ public final class LeaseRules {
         return new Violation(NAME, complaint, history);
     }
 
-    private LeaseLife life(long id) {
-        return leases.computeIfAbsent(id, LeaseLife::new);
+    private LeaseLifecycle life(long id) {
+        return leases.computeIfAbsent(id, LeaseLifecycle::new);
     }
 
     // ---- what is known ----
@@ -180,7 +181,7 @@ public final class LeaseRules {
         for (var operation : history.operations()) {
             end = Math.max(end, operation.ended() == Operation.NEVER ? operation.called() : operation.ended());
         }
-        for (var kv : story.keysAt(story.revision())) {
+        for (var kv : linearization.keysAt(linearization.revision())) {
             if (kv.getLease() != 0 && isWatched(kv.getKey())) {
                 life(kv.getLease()).alive(end, Transcript.kv(kv) + " is there in the end");
             }
@@ -190,9 +191,9 @@ public final class LeaseRules {
     private boolean isWatched(ByteString key) {
         return history.watches().stream()
                 .flatMap(watch -> watch.legs().stream())
-                .anyMatch(leg -> leg.end() == Watch.End.HISTORY
-                        && !leg.request().getFiltersList().contains(FilterType.NODELETE)
-                        && Following.range(leg.request()).contains(key));
+                .anyMatch(watchStream -> watchStream.end() == Watch.End.HISTORY
+                        && !watchStream.request().getFiltersList().contains(FilterType.NODELETE)
+                        && ExpectedWatchStream.range(watchStream.request()).contains(key));
     }
 
     // ---- single answers ----
@@ -229,7 +230,7 @@ public final class LeaseRules {
         }
         for (var life : leases.values()) {
             require(
-                    listed.contains(life.id()) || life.surelyUntil(operation, slack) <= operation.ended(),
+                    listed.contains(life.id()) || life.surelyUntil(operation, timeTolerance) <= operation.ended(),
                     operation,
                     "it lacks lease " + Long.toHexString(life.id()));
         }
@@ -244,7 +245,7 @@ public final class LeaseRules {
     private void checkTimeToLive(
             Operation operation, LeaseTimeToLiveRequest request, LeaseTimeToLiveResponse response) {
         require(response.getID() == request.getID(), operation, "that is another lease");
-        long until = life(request.getID()).surelyUntil(operation, slack);
+        long until = life(request.getID()).surelyUntil(operation, timeTolerance);
         require(
                 until <= operation.ended() || response.getTTL() >= (until - operation.ended()) / SECOND - 1,
                 operation,
@@ -257,7 +258,9 @@ public final class LeaseRules {
             return;
         }
         require(life(request.getID()).mayBeGranted(response.getGrantedTTL()), operation, "that time was not granted");
-        double most = response.getGrantedTTL() * (1 + slack.clockRate()) + (double) slack.overdueNanos() / SECOND + 1;
+        double most = response.getGrantedTTL() * (1 + timeTolerance.clockRate())
+                + (double) timeTolerance.overdueNanos() / SECOND
+                + 1;
         require(
                 response.getTTL() <= most || response.getTTL() == TimeToLive.FOREVER_SECONDS,
                 operation,
@@ -284,9 +287,9 @@ public final class LeaseRules {
 
     /// The leader names the keys, and may be ahead of the member whose revision is in the header.
     private long newestBy(long time) {
-        return story.chapters().stream()
-                .takeWhile(chapter -> chapter.notBefore() <= time)
-                .mapToLong(Story.Chapter::revision)
+        return linearization.chapters().stream()
+                .takeWhile(revisionRecord -> revisionRecord.notBefore() <= time)
+                .mapToLong(Linearization.RevisionRecord::revision)
                 .reduce(1, Math::max);
     }
 
@@ -298,7 +301,7 @@ public final class LeaseRules {
 
     private Set<ByteString> attached(long lease, long revision) {
         var keys = new HashSet<ByteString>();
-        for (var kv : story.keysAt(revision)) {
+        for (var kv : linearization.keysAt(revision)) {
             if (kv.getLease() == lease) {
                 keys.add(kv.getKey());
             }

@@ -38,13 +38,13 @@ public final class RevisionAlgebra {
     private record Version(ByteString key, long modRevision) {}
 
     /// An answer of a member: what its header shows, and when it was made.
-    private record Shown(long earliest, long latest, ResponseHeader header, String where) {}
+    private record HeaderObservation(long earliest, long latest, ResponseHeader header, String where) {}
 
     private final History history;
     private final Map<Long, Operation> writers = new HashMap<>();
     private final Map<Version, KeyValue> versions = new HashMap<>();
     private final Map<String, Long> memberIds = new HashMap<>();
-    private final Map<String, List<Shown>> shownBy = new TreeMap<>();
+    private final Map<String, List<HeaderObservation>> shownBy = new TreeMap<>();
     private long clusterId;
 
     private RevisionAlgebra(History history) {
@@ -65,8 +65,8 @@ public final class RevisionAlgebra {
             }
         }
         history.watches().forEach(watch -> watch.legs().forEach(this::checkLeg));
-        var lives = new Lives(history);
-        shownBy.forEach((member, shown) -> checkOrder(member, shown, lives));
+        var uptimeIntervals = new UptimeIntervals(history);
+        shownBy.forEach((member, shown) -> checkOrder(member, shown, uptimeIntervals));
     }
 
     private Violation violation(String where, String complaint) {
@@ -86,7 +86,7 @@ public final class RevisionAlgebra {
         var header = Requests.header(response);
         checkHeader(operation.member(), header, where);
         shownBy.computeIfAbsent(operation.member(), _ -> new ArrayList<>())
-                .add(new Shown(operation.called(), operation.ended(), header, where));
+                .add(new HeaderObservation(operation.called(), operation.ended(), header, where));
         if (!showsKeys(response)) {
             return;
         }
@@ -179,18 +179,18 @@ public final class RevisionAlgebra {
 
     // ---- watches ----
 
-    private void checkLeg(Watch.Leg leg) {
-        var where = Transcript.line(leg);
-        for (var told : leg.told()) {
-            var header = told.response().getHeader();
-            checkHeader(leg.member(), header, where);
-            for (var event : told.response().getEventsList()) {
+    private void checkLeg(Watch.WatchStream watchStream) {
+        var where = Transcript.line(watchStream);
+        for (var timedResponse : watchStream.told()) {
+            var header = timedResponse.response().getHeader();
+            checkHeader(watchStream.member(), header, where);
+            for (var event : timedResponse.response().getEventsList()) {
                 checkEvent(event, where);
             }
         }
         long term = 0;
-        for (var told : leg.told()) {
-            long now = told.response().getHeader().getRaftTerm();
+        for (var timedResponse : watchStream.told()) {
+            long now = timedResponse.response().getHeader().getRaftTerm();
             require(now == 0 || now >= term, where, "the term goes back from " + term + " to " + now);
             term = Math.max(term, now);
         }
@@ -209,22 +209,22 @@ public final class RevisionAlgebra {
 
     /// Who is asked after somebody was answered sees no less. A member that starts again may have forgotten
     /// what it had not written, so that holds only while it lives.
-    private void checkOrder(String member, List<Shown> shown, Lives lives) {
+    private void checkOrder(String member, List<HeaderObservation> shown, UptimeIntervals uptimeIntervals) {
         var byAnswer = new ArrayList<>(shown);
         byAnswer.sort((a, b) -> Long.compare(a.latest(), b.latest()));
         var byCall = new ArrayList<>(shown);
         byCall.sort((a, b) -> Long.compare(a.earliest(), b.earliest()));
-        for (var life : lives.of(member)) {
+        for (var interval : uptimeIntervals.of(member)) {
             long revision = 0;
             long term = 0;
             int answered = 0;
             for (var one : byCall) {
-                if (!life.contains(one.earliest(), one.latest())) {
+                if (!interval.contains(one.earliest(), one.latest())) {
                     continue;
                 }
                 for (; answered < byAnswer.size() && byAnswer.get(answered).latest() < one.earliest(); answered++) {
                     var earlier = byAnswer.get(answered);
-                    if (life.contains(earlier.earliest(), earlier.latest())) {
+                    if (interval.contains(earlier.earliest(), earlier.latest())) {
                         revision = Math.max(revision, earlier.header().getRevision());
                         term = Math.max(term, earlier.header().getRaftTerm());
                     }

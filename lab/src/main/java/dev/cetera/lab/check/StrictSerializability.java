@@ -50,26 +50,26 @@ public final class StrictSerializability {
     ///
     /// @return what happened, or an undecided story where that took too many steps
     /// @throws Violation when there is none
-    public static Story check(History history) {
+    public static Linearization check(History history) {
         return check(history, Set.of(), MAX_STEPS);
     }
 
     /// @param excluded what did not happen
-    static Story check(History history, Set<LeaseEnd> excluded, int maxSteps) {
+    static Linearization check(History history, Set<LeaseEnd> excluded, int maxSteps) {
         return new StrictSerializability(history, excluded).check(maxSteps);
     }
 
-    private Story check(int maxSteps) {
+    private Linearization check(int maxSteps) {
         history.operations().forEach(this::checkRefusal);
-        var told = Facts.of(history, Facts.Trust.TOLD);
+        var told = RevisionObservations.of(history, RevisionObservations.Trust.TOLD);
         checkCount(told.newest());
         var impossible = new ArrayList<String>();
         // Perhaps a watch was told what is wrong, or not told what it should have been. Then there is an order
         // for whom believes less, and the watch is at fault.
-        for (var trust : Facts.Trust.values()) {
-            var story = search(Facts.of(history, trust), told, maxSteps, impossible);
-            if (story != null) {
-                return story;
+        for (var trust : RevisionObservations.Trust.values()) {
+            var linearization = search(RevisionObservations.of(history, trust), told, maxSteps, impossible);
+            if (linearization != null) {
+                return linearization;
             }
         }
         throw violation(impossible.getLast());
@@ -83,30 +83,37 @@ public final class StrictSerializability {
     ///
     /// @param impossible gets the reason why there is no order
     /// @return null when there is none
-    private @Nullable Story search(Facts facts, Facts hints, int maxSteps, List<String> impossible) {
-        Story story = null;
-        for (var depth : Search.Depth.values()) {
-            story = switch (new Search(history, depth, facts, hints, excluded, maxSteps).run()) {
-                case Search.Result.Found(var turns, var last) -> tell(turns, last, facts);
-                case Search.Result.Undecided(var why) -> Story.undecided(why);
-                case Search.Result.Impossible(var why) -> {
+    private @Nullable Linearization search(
+            RevisionObservations revisionObservations,
+            RevisionObservations hints,
+            int maxSteps,
+            List<String> impossible) {
+        Linearization linearization = null;
+        for (var depth : LinearizabilitySearch.Depth.values()) {
+            linearization = switch (new LinearizabilitySearch(
+                            history, depth, revisionObservations, hints, excluded, maxSteps)
+                    .run()) {
+                case LinearizabilitySearch.Result.Found(var turns, var last) -> tell(turns, last, revisionObservations);
+                case LinearizabilitySearch.Result.Undecided(var why) -> Linearization.undecided(why);
+                case LinearizabilitySearch.Result.Impossible(var why) -> {
                     impossible.add(why);
                     yield null;
                 }
             };
-            if (story == null || !story.isDecided()) {
-                return story;
+            if (linearization == null || !linearization.isDecided()) {
+                return linearization;
             }
         }
-        return story;
+        return linearization;
     }
 
-    private static Story tell(List<Search.Turn> turns, State last, Facts facts) {
-        var chapters = new ArrayList<Story.Chapter>();
+    private static Linearization tell(
+            List<LinearizabilitySearch.Transition> turns, State last, RevisionObservations revisionObservations) {
+        var chapters = new ArrayList<Linearization.RevisionRecord>();
         long notBefore = Long.MIN_VALUE;
-        for (var turn : turns) {
-            long revision = turn.after().revision();
-            var call = turn.call();
+        for (var transition : turns) {
+            long revision = transition.after().revision();
+            var call = transition.call();
             boolean isPlaced = call != null
                     && switch (call.kind()) {
                         case WRITE, COMPACTION -> true;
@@ -117,24 +124,24 @@ public final class StrictSerializability {
                 notBefore = Math.max(notBefore, call.called());
             }
             if (revision > chapters.size() + 1) {
-                notBefore = Math.max(notBefore, facts.lastReadOf(revision - 1));
-                chapters.add(new Story.Chapter(
+                notBefore = Math.max(notBefore, revisionObservations.lastReadOf(revision - 1));
+                chapters.add(new Linearization.RevisionRecord(
                         revision,
-                        turn.after().eventsOf(revision),
+                        transition.after().eventsOf(revision),
                         call == null ? null : call.operation(),
-                        turn.lease(),
+                        transition.lease(),
                         notBefore,
-                        facts.knownBy(revision)));
+                        revisionObservations.knownBy(revision)));
             }
         }
-        return Story.of(chapters, last);
+        return Linearization.of(chapters, last);
     }
 
     // ---- what needs no search ----
 
     /// A member refuses what the request itself makes impossible, and only that.
     private void checkRefusal(Operation operation) {
-        var wanted = Validity.refusal(operation.request());
+        var wanted = RequestValidity.refusal(operation.request());
         if (operation.outcome() instanceof Outcome.Answered && wanted != null) {
             throw violation(Transcript.line(operation) + ": must be refused, " + wanted.text());
         }

@@ -41,19 +41,20 @@ public final class Transcript {
         var text = new StringBuilder();
         history.operations().forEach(operation -> text.append(line(operation)).append('\n'));
         for (var watch : history.watches()) {
-            for (var leg : watch.legs()) {
+            for (var watchStream : watch.legs()) {
                 text.append("watch ")
                         .append(watch.number())
                         .append(' ')
-                        .append(line(leg))
+                        .append(line(watchStream))
                         .append('\n');
-                leg.told()
-                        .forEach(told -> text.append("    ")
-                                .append(millis(told.at()))
+                watchStream
+                        .told()
+                        .forEach(timedResponse -> text.append("    ")
+                                .append(millis(timedResponse.at()))
                                 .append(' ')
-                                .append(line(told.response()))
+                                .append(line(timedResponse.response()))
                                 .append('\n'));
-                text.append("    ").append(leg.end()).append('\n');
+                text.append("    ").append(watchStream.end()).append('\n');
             }
         }
         return text.append(history.settled() ? "settled\n" : "").toString();
@@ -227,8 +228,9 @@ public final class Transcript {
 
     // ---- watches ----
 
-    static String line(Watch.Leg leg) {
-        return "%s at %s: %s".formatted(millis(leg.asked()), leg.member(), request(leg.request()));
+    static String line(Watch.WatchStream watchStream) {
+        return "%s at %s: %s"
+                .formatted(millis(watchStream.asked()), watchStream.member(), request(watchStream.request()));
     }
 
     private static String request(WatchCreateRequest request) {

@@ -14,34 +14,35 @@ final class WatchBookmarkable {
 
     private WatchBookmarkable() {}
 
-    static void check(Following following) {
-        if (following.first() == Following.NOWHERE) {
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        if (expectedWatchStream.first() == ExpectedWatchStream.NOWHERE) {
             return;
         }
-        long next = following.first();
+        long next = expectedWatchStream.first();
         long marked = 0;
         int revisions = 0;
-        for (var told : following.leg().told()) {
-            var response = told.response();
+        for (var timedResponse : expectedWatchStream.leg().told()) {
+            var response = timedResponse.response();
             long shown = response.getHeader().getRevision();
             for (var event : response.getEventsList()) {
                 long revision = event.getKv().getModRevision();
                 if (revision <= marked) {
-                    throw following.violation(
+                    throw expectedWatchStream.violation(
                             NAME, Transcript.event(event) + " came after a response of revision " + marked);
                 }
                 if (revision > shown) {
-                    throw following.violation(NAME, Transcript.event(event) + " came under the revision " + shown);
+                    throw expectedWatchStream.violation(
+                            NAME, Transcript.event(event) + " came under the revision " + shown);
                 }
                 revisions += revision >= next ? 1 : 0;
                 next = Math.max(next, revision + 1);
             }
-            if (Following.isBookmark(response) && shown < following.first() - 1) {
-                throw following.violation(
-                        NAME, "it came to revision " + shown + ", and begins with " + following.first());
+            if (ExpectedWatchStream.isBookmark(response) && shown < expectedWatchStream.first() - 1) {
+                throw expectedWatchStream.violation(
+                        NAME, "it came to revision " + shown + ", and begins with " + expectedWatchStream.first());
             }
-            if (Following.isBookmark(response) || (isLastOfEvents(response) && revisions < MOST_REVISIONS)) {
-                checkNothingIsLeft(following, next, shown);
+            if (ExpectedWatchStream.isBookmark(response) || (isLastOfEvents(response) && revisions < MOST_REVISIONS)) {
+                checkNothingIsLeft(expectedWatchStream, next, shown);
                 marked = Math.max(marked, shown);
                 next = Math.max(next, shown + 1);
             }
@@ -53,14 +54,14 @@ final class WatchBookmarkable {
         return response.getEventsCount() > 0 && !response.getFragment();
     }
 
-    private static void checkNothingIsLeft(Following following, long from, long marked) {
-        if (marked > following.story().revision()) {
-            throw following.violation(NAME, "it came to revision " + marked + ", which nobody else knows");
+    private static void checkNothingIsLeft(ExpectedWatchStream expectedWatchStream, long from, long marked) {
+        if (marked > expectedWatchStream.story().revision()) {
+            throw expectedWatchStream.violation(NAME, "it came to revision " + marked + ", which nobody else knows");
         }
         for (long revision = from; revision <= marked; revision++) {
-            var wanted = following.wanted(revision);
+            var wanted = expectedWatchStream.wanted(revision);
             if (!wanted.isEmpty()) {
-                throw following.violation(
+                throw expectedWatchStream.violation(
                         NAME,
                         "it came to revision " + marked + ", and " + Transcript.event(wanted.getFirst())
                                 + " had not come");

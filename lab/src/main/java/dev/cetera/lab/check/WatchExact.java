@@ -10,37 +10,40 @@ final class WatchExact {
 
     private WatchExact() {}
 
-    static void check(Following following) {
-        for (var arrival : following.arrivals()) {
-            var event = happened(following, arrival);
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        for (var arrival : expectedWatchStream.arrivals()) {
+            var event = happened(expectedWatchStream, arrival);
             if (event == null) {
-                throw following.violation(NAME, Transcript.event(arrival.event()) + " never happened");
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " never happened");
             }
-            if (arrival.at() < following.story().chapter(arrival.revision()).notBefore()) {
-                throw following.violation(
+            if (arrival.at()
+                    < expectedWatchStream.story().chapter(arrival.revision()).notBefore()) {
+                throw expectedWatchStream.violation(
                         NAME, Transcript.event(arrival.event()) + " was told before it can have happened");
             }
-            var complaint = checkBefore(following, arrival, event);
+            var complaint = checkBefore(expectedWatchStream, arrival, event);
             if (complaint != null) {
-                throw following.violation(NAME, Transcript.event(arrival.event()) + ": " + complaint);
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + ": " + complaint);
             }
         }
     }
 
-    private static @Nullable Event happened(Following following, Following.Arrival arrival) {
-        return following.wanted(arrival.revision()).stream()
+    private static @Nullable Event happened(
+            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
+        return expectedWatchStream.wanted(arrival.revision()).stream()
                 .filter(event -> event.getType() == arrival.event().getType()
                         && event.getKv().equals(arrival.event().getKv()))
                 .findFirst()
                 .orElse(null);
     }
 
-    private static @Nullable String checkBefore(Following following, Following.Arrival arrival, Event happened) {
-        boolean asked = following.leg().request().getPrevKv();
+    private static @Nullable String checkBefore(
+            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival, Event happened) {
+        boolean asked = expectedWatchStream.leg().request().getPrevKv();
         if (!arrival.event().hasPrevKv()) {
             boolean mayBeMissing = !asked
                     || !happened.hasPrevKv()
-                    || following
+                    || expectedWatchStream
                             .compactionsBy(arrival.at())
                             .anyMatch(compaction -> compaction.getRevision() >= arrival.revision());
             return mayBeMissing ? null : "there was " + Transcript.kv(happened.getPrevKv()) + " before";

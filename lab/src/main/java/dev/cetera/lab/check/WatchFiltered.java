@@ -6,15 +6,15 @@ final class WatchFiltered {
 
     private WatchFiltered() {}
 
-    static void check(Following following) {
-        for (var arrival : following.arrivals()) {
-            if (!following.wants(arrival.event())) {
-                throw following.violation(NAME, Transcript.event(arrival.event()) + " was not asked for");
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        for (var arrival : expectedWatchStream.arrivals()) {
+            if (!expectedWatchStream.wants(arrival.event())) {
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was not asked for");
             }
-            if (arrival.revision() < following.first()) {
-                throw following.violation(
+            if (arrival.revision() < expectedWatchStream.first()) {
+                throw expectedWatchStream.violation(
                         NAME,
-                        Transcript.event(arrival.event()) + " is of a revision before " + following.first()
+                        Transcript.event(arrival.event()) + " is of a revision before " + expectedWatchStream.first()
                                 + ", where it was to begin");
             }
         }

@@ -6,7 +6,7 @@ import dev.cetera.lab.history.History;
 ///
 /// | guarantee | checker |
 /// |---|---|
-/// | created and cancelled once | [WatchLife] |
+/// | created and cancelled once | [WatchLifecycle] |
 /// | unique | [WatchUnique] |
 /// | ordered | [WatchOrdered] |
 /// | filtered | [WatchFiltered] |
@@ -23,21 +23,21 @@ public final class WatchGuarantees {
 
     /// Holds every watch of a history against what happened.
     ///
-    /// @param story of the same history, decided
+    /// @param linearization of the same history, decided
     /// @throws Violation by the name of the guarantee that is broken
-    public static void check(History history, Story story) {
+    public static void check(History history, Linearization linearization) {
         for (var watch : history.watches()) {
             for (int number = 0; number < watch.legs().size(); number++) {
-                var following = new Following(history, story, watch, number);
-                WatchLife.check(following);
-                WatchUnique.check(following);
-                WatchOrdered.check(following);
-                WatchFiltered.check(following);
-                WatchExact.check(following);
-                WatchAtomic.check(following);
-                WatchCompaction.check(following);
-                WatchBookmarkable.check(following);
-                WatchReliable.check(following);
+                var expectedWatchStream = new ExpectedWatchStream(history, linearization, watch, number);
+                WatchLifecycle.check(expectedWatchStream);
+                WatchUnique.check(expectedWatchStream);
+                WatchOrdered.check(expectedWatchStream);
+                WatchFiltered.check(expectedWatchStream);
+                WatchExact.check(expectedWatchStream);
+                WatchAtomic.check(expectedWatchStream);
+                WatchCompaction.check(expectedWatchStream);
+                WatchBookmarkable.check(expectedWatchStream);
+                WatchReliable.check(expectedWatchStream);
             }
         }
     }

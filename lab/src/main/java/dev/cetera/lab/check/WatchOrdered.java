@@ -6,29 +6,32 @@ final class WatchOrdered {
 
     private WatchOrdered() {}
 
-    static void check(Following following) {
-        Following.Arrival before = null;
-        for (var arrival : following.arrivals()) {
-            if (before != null && isBehind(following, before, arrival)) {
-                throw following.violation(
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        ExpectedWatchStream.Arrival before = null;
+        for (var arrival : expectedWatchStream.arrivals()) {
+            if (before != null && isBehind(expectedWatchStream, before, arrival)) {
+                throw expectedWatchStream.violation(
                         NAME, Transcript.event(arrival.event()) + " came behind " + Transcript.event(before.event()));
             }
             before = arrival;
         }
     }
 
-    private static boolean isBehind(Following following, Following.Arrival before, Following.Arrival arrival) {
+    private static boolean isBehind(
+            ExpectedWatchStream expectedWatchStream,
+            ExpectedWatchStream.Arrival before,
+            ExpectedWatchStream.Arrival arrival) {
         if (before.revision() != arrival.revision()) {
             return before.revision() > arrival.revision();
         }
-        int earlier = place(following, before);
-        int later = place(following, arrival);
+        int earlier = place(expectedWatchStream, before);
+        int later = place(expectedWatchStream, arrival);
         return earlier >= 0 && later >= 0 && earlier > later;
     }
 
     /// Its sub-revision, -1 for one that never happened.
-    private static int place(Following following, Following.Arrival arrival) {
-        var events = following.wanted(arrival.revision());
+    private static int place(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
+        var events = expectedWatchStream.wanted(arrival.revision());
         for (int i = 0; i < events.size(); i++) {
             var event = events.get(i);
             if (event.getKv().getKey().equals(arrival.key())

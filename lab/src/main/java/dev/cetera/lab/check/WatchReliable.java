@@ -10,29 +10,33 @@ final class WatchReliable {
 
     private WatchReliable() {}
 
-    static void check(Following following) {
-        if (following.first() == Following.NOWHERE) {
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        if (expectedWatchStream.first() == ExpectedWatchStream.NOWHERE) {
             return;
         }
-        var arrivals = following.arrivals();
-        long next = following.first();
+        var arrivals = expectedWatchStream.arrivals();
+        long next = expectedWatchStream.first();
         for (var arrival : arrivals) {
-            checkNothingBetween(following, next, arrival.revision() - 1);
+            checkNothingBetween(expectedWatchStream, next, arrival.revision() - 1);
             next = Math.max(next, arrival.revision() + 1);
         }
-        if (following.isFinished()) {
-            checkNothingBetween(following, next, following.story().revision());
+        if (expectedWatchStream.isFinished()) {
+            checkNothingBetween(
+                    expectedWatchStream, next, expectedWatchStream.story().revision());
         }
     }
 
-    private static void checkNothingBetween(Following following, long from, long until) {
-        for (long revision = from; revision <= Math.min(until, following.story().revision()); revision++) {
-            var wanted = following.wanted(revision);
+    private static void checkNothingBetween(ExpectedWatchStream expectedWatchStream, long from, long until) {
+        for (long revision = from;
+                revision <= Math.min(until, expectedWatchStream.story().revision());
+                revision++) {
+            var wanted = expectedWatchStream.wanted(revision);
             if (!wanted.isEmpty()) {
-                var created = following.leg().told().getFirst().response().getHeader();
-                boolean inThePast =
-                        following.leg().request().getStartRevision() != 0 && revision <= created.getRevision();
-                throw following.violation(
+                var created =
+                        expectedWatchStream.leg().told().getFirst().response().getHeader();
+                boolean inThePast = expectedWatchStream.leg().request().getStartRevision() != 0
+                        && revision <= created.getRevision();
+                throw expectedWatchStream.violation(
                         inThePast ? RESUMABLE : NAME, Transcript.event(wanted.getFirst()) + " did not come");
             }
         }

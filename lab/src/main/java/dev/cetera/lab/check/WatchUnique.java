@@ -10,19 +10,19 @@ final class WatchUnique {
 
     private WatchUnique() {}
 
-    static void check(Following following) {
+    static void check(ExpectedWatchStream expectedWatchStream) {
         var known = new HashSet<Change>();
-        for (var leg : following.before()) {
-            for (var told : leg.told()) {
-                told.response().getEventsList().stream()
+        for (var watchStream : expectedWatchStream.before()) {
+            for (var timedResponse : watchStream.told()) {
+                timedResponse.response().getEventsList().stream()
                         .map(WatchUnique::change)
-                        .filter(change -> change.revision() < following.first())
+                        .filter(change -> change.revision() < expectedWatchStream.first())
                         .forEach(known::add);
             }
         }
-        for (var arrival : following.arrivals()) {
+        for (var arrival : expectedWatchStream.arrivals()) {
             if (!known.add(change(arrival.event()))) {
-                throw following.violation(NAME, Transcript.event(arrival.event()) + " came twice");
+                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " came twice");
             }
         }
     }

@@ -11,13 +11,13 @@
 /// | watch: filtered, ordered, unique, reliable, atomic, resumable, bookmarkable, exact | [WatchGuarantees] |
 /// | leases end neither early nor late, nor come back | [LeaseRules] |
 /// | users: nobody without a right is served, nobody with one is turned away | [AccessRules] |
-/// | members with the same index hold the same data | [SameState] |
-/// | a member's file holds what it should, and nothing more | [OwnFile] |
-/// | while all is calm every call is answered | [CalmAnswers] |
+/// | members with the same index hold the same data | [ReplicaConsistency] |
+/// | a member's file holds what it should, and nothing more | [BackendInvariants] |
+/// | while all is calm every call is answered | [Availability] |
 ///
 /// [StrictSerializability] searches for an order of all operations in which every answer is right; what it
-/// finds is a [Story], and against that the others are held. A violation carries the smallest history that
-/// [Shrinking] found to show it.
+/// finds is a [Linearization], and against that the others are held. A violation carries the smallest history that
+/// [HistoryShrinker] found to show it.
 @NullMarked
 package dev.cetera.lab.check;
 

@@ -38,19 +38,19 @@ public final class Cluster implements AutoCloseable {
 
     private final Path root;
     private final List<String> flags;
-    private final @Nullable Encryption encryption;
+    private final @Nullable ClusterTls clusterTls;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> removed = new ArrayList<>();
-    private final Map<Member, Direct> connections = new HashMap<>();
+    private final Map<Member, RawConnection> connections = new HashMap<>();
 
     private Cluster(Path root, List<String> flags) {
         this(root, flags, null);
     }
 
-    private Cluster(Path root, List<String> flags, @Nullable Encryption encryption) {
+    private Cluster(Path root, List<String> flags, @Nullable ClusterTls clusterTls) {
         this.root = root;
         this.flags = flags;
-        this.encryption = encryption;
+        this.clusterTls = clusterTls;
     }
 
     /// `size` founding members m1, m2, ... below `root`, not started; `flags` are given to each at every
@@ -64,10 +64,10 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// The same, by TLS alone, among members and with clients.
-    public static Cluster encrypted(Encryption encryption, Path root, int size, String... flags) throws IOException {
-        var cluster = new Cluster(root, List.of(flags), encryption);
+    public static Cluster encrypted(ClusterTls clusterTls, Path root, int size, String... flags) throws IOException {
+        var cluster = new Cluster(root, List.of(flags), clusterTls);
         for (int i = 1; i <= size; i++) {
-            cluster.members.add(Member.in(root, "m" + i, encryption));
+            cluster.members.add(Member.in(root, "m" + i, clusterTls));
         }
         return cluster.founded();
     }
@@ -140,8 +140,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// A connection that is kept; [#close] ends it.
-    public Direct direct(Member member) {
-        return connections.computeIfAbsent(member, Direct::new);
+    public RawConnection direct(Member member) {
+        return connections.computeIfAbsent(member, RawConnection::new);
     }
 
     /// What the member says of itself, without asking others.
@@ -194,7 +194,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Adds a member under a new name, through a running one, and gives it back; not started. It will join.
     public Member add(String name, Member through) throws IOException {
-        Member added = Member.in(root, name, encryption);
+        Member added = Member.in(root, name, clusterTls);
         // Refused while a member was connected for less than five seconds; known when an earlier try got through.
         eventually(name + " is added", () -> {
             if (idOf(added, through) == 0) {
@@ -255,8 +255,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Waits until every running member has applied the same and holds the same, history included.
-    public Contents awaitSame() {
-        var found = new ArrayList<Contents>();
+    public StateDigest awaitSame() {
+        var found = new ArrayList<StateDigest>();
         try {
             eventually("all members hold the same", () -> {
                 found.clear();
@@ -265,9 +265,9 @@ public final class Cluster implements AutoCloseable {
                     newest = Math.max(newest, status(member).getHeader().getRevision());
                 }
                 for (Member member : running()) {
-                    found.add(Contents.of(direct(member), newest));
+                    found.add(StateDigest.of(direct(member), newest));
                 }
-                return Contents.same(found);
+                return StateDigest.same(found);
             });
         } catch (AssertionError e) {
             throw new AssertionError(e.getMessage() + "; last seen of " + names(running()) + ": " + found, e);
@@ -304,7 +304,7 @@ public final class Cluster implements AutoCloseable {
     /// Kills what runs; files stay.
     @Override
     public void close() {
-        connections.values().forEach(Direct::close);
+        connections.values().forEach(RawConnection::close);
         Stream.concat(members.stream(), removed.stream()).forEach(Member::close);
     }
 }

@@ -35,7 +35,7 @@ public final class Member implements AutoCloseable {
     private final String name;
     private final Path dataDir;
     private final Path log;
-    private final @Nullable Encryption encryption;
+    private final @Nullable ClusterTls clusterTls;
     private final HttpClient http;
     private final int clientPort;
     private final int peerPort;
@@ -60,16 +60,16 @@ public final class Member implements AutoCloseable {
     private @Nullable Program program;
     private boolean hooked;
 
-    private Member(String name, Path dataDir, Path log, @Nullable Encryption encryption) throws IOException {
+    private Member(String name, Path dataDir, Path log, @Nullable ClusterTls clusterTls) throws IOException {
         this.name = name;
         this.dataDir = dataDir;
         this.log = log;
-        this.encryption = encryption;
-        this.http = encryption == null
+        this.clusterTls = clusterTls;
+        this.http = clusterTls == null
                 ? PLAIN
                 : HttpClient.newBuilder()
                         .connectTimeout(Duration.ofSeconds(2))
-                        .sslContext(encryption.forHttp())
+                        .sslContext(clusterTls.forHttp())
                         .build();
         this.held = List.of(Ports.hold(), Ports.hold());
         this.clientPort = held.getFirst().getLocalPort();
@@ -86,18 +86,18 @@ public final class Member implements AutoCloseable {
     }
 
     /// The same; with an encryption, it talks to clients and other members by that alone.
-    public static Member in(Path root, String name, @Nullable Encryption encryption) throws IOException {
-        return new Member(name, root.resolve(name + ".etcd"), root.resolve(name + ".log"), encryption);
+    public static Member in(Path root, String name, @Nullable ClusterTls clusterTls) throws IOException {
+        return new Member(name, root.resolve(name + ".etcd"), root.resolve(name + ".log"), clusterTls);
     }
 
     /// Another one on other ports, with a log of its own named after `kind`, that wants the same data
     /// directory; not started.
     public Member rival(String kind) throws IOException {
-        return new Member(name, dataDir, log.resolveSibling(name + "-rival-" + kind + ".log"), encryption);
+        return new Member(name, dataDir, log.resolveSibling(name + "-rival-" + kind + ".log"), clusterTls);
     }
 
     /// Before the first start: others, members and clients alike, are to reach it through proxies only. What
-    /// this class and [Direct] ask of it goes by the direct way.
+    /// this class and [RawConnection] ask of it goes by the direct way.
     void behind(Network network) throws IOException {
         peerEntrance = network.peers(name, Ports.hold(), peerPort).entrance();
         clientEntrance =
@@ -147,13 +147,13 @@ public final class Member implements AutoCloseable {
     }
 
     private String scheme() {
-        return encryption == null ? "http://127.0.0.1:" : "https://127.0.0.1:";
+        return clusterTls == null ? "http://127.0.0.1:" : "https://127.0.0.1:";
     }
 
     /// Null when it talks in plain text.
     @Nullable
-    Encryption encryption() {
-        return encryption;
+    ClusterTls encryption() {
+        return clusterTls;
     }
 
     public int peerPort() {
@@ -192,8 +192,8 @@ public final class Member implements AutoCloseable {
                 "--advertise-client-urls=" + scheme() + clientEntrance,
                 "--listen-peer-urls=" + scheme() + peerPort,
                 "--initial-advertise-peer-urls=" + peerUrl()));
-        if (encryption != null) {
-            command.addAll(encryption.flags());
+        if (clusterTls != null) {
+            command.addAll(clusterTls.flags());
         }
         command.addAll(bootstrap);
         command.addAll(List.of(moreFlags));

@@ -27,8 +27,8 @@ final class Writer {
 
     final int number;
     final CountDownLatch ended = new CountDownLatch(1);
-    private final List<Direct> members;
-    private final Timeline timeline;
+    private final List<RawConnection> members;
+    private final WriteLog writeLog;
     private final Random random;
     private final Duration deadline;
     private int current;
@@ -40,10 +40,10 @@ final class Writer {
     private final long[] acknowledged = new long[COUNTERS];
     private final long[] tried = new long[COUNTERS];
 
-    Writer(int number, List<Direct> members, Timeline timeline, Random random, Duration deadline) {
+    Writer(int number, List<RawConnection> members, WriteLog writeLog, Random random, Duration deadline) {
         this.number = number;
         this.members = members;
-        this.timeline = timeline;
+        this.writeLog = writeLog;
         this.random = random;
         this.deadline = deadline;
         this.current = number % members.size();
@@ -72,7 +72,7 @@ final class Writer {
 
     /// One call, or the few of one increment.
     void step() {
-        Direct member = members.get(current);
+        RawConnection member = members.get(current);
         try {
             switch (random.nextInt(5)) {
                 case 0 -> read(member);
@@ -84,23 +84,23 @@ final class Writer {
             if (Writers.excusable(e)) {
                 // The text of a missed deadline is different every time.
                 boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-                timeline.failed(status.getCode() + (late ? "" : " " + status.getDescription()));
+                writeLog.failed(status.getCode() + (late ? "" : " " + status.getDescription()));
             } else {
-                timeline.broken("writer " + number + " was refused: " + status);
+                writeLog.broken("writer " + number + " was refused: " + status);
             }
             current = (current + 1) % members.size();
         }
     }
 
-    private void read(Direct member) {
-        long floor = timeline.newestRevision();
+    private void read(RawConnection member) {
+        long floor = writeLog.newestRevision();
         long seen = Writers.read(member, deadline, counterKey(0));
         if (seen < floor) {
-            timeline.broken("writer " + number + " read at revision " + seen + " what is at least at " + floor);
+            writeLog.broken("writer " + number + " read at revision " + seen + " what is at least at " + floor);
         }
     }
 
-    private void put(Direct member) {
+    private void put(RawConnection member) {
         if (putCount == puts.length) {
             puts = Arrays.copyOf(puts, putCount * 2);
         }
@@ -115,7 +115,7 @@ final class Writer {
                 .getHeader()
                 .getRevision();
         puts[put] = revision;
-        timeline.acknowledged(sent, System.nanoTime(), revision);
+        writeLog.acknowledged(sent, System.nanoTime(), revision);
     }
 
     private static ByteString value(long value) {
@@ -125,7 +125,7 @@ final class Writer {
     /// Exactly once, though an attempt without an answer may take effect later: an attempt compares the
     /// counter with what it was, and a counter never has a value twice; and the next attempt writes the same
     /// number of increments done, unless the one before is found to have taken effect.
-    private void increment(Direct member, int counter) {
+    private void increment(RawConnection member, int counter) {
         ByteString counterKey = counterKey(counter);
         ByteString doneKey = doneKey(counter, number);
         TxnResponse now = member.kv(deadline)
@@ -135,7 +135,7 @@ final class Writer {
                         .build());
         long done = value(now, 1);
         if (done < acknowledged[counter] || done > tried[counter]) {
-            timeline.broken("writer " + number + " finds " + done + " increments of counter " + counter
+            writeLog.broken("writer " + number + " finds " + done + " increments of counter " + counter
                     + ", acknowledged " + acknowledged[counter] + ", tried " + tried[counter]);
         }
         acknowledged[counter] = done;
@@ -156,7 +156,7 @@ final class Writer {
                         .build());
         if (swapped.getSucceeded()) {
             acknowledged[counter] = done + 1;
-            timeline.acknowledged(sent, System.nanoTime(), swapped.getHeader().getRevision());
+            writeLog.acknowledged(sent, System.nanoTime(), swapped.getHeader().getRevision());
         }
     }
 
@@ -181,16 +181,17 @@ final class Writer {
     }
 
     /// Tells `problem` each put that is not as it was acknowledged.
-    void verifyPuts(Tally tally, Consumer<String> problem) {
+    void verifyPuts(KeyReadback keyReadback, Consumer<String> problem) {
         for (int put = 0; put < putCount; put++) {
             ByteString key = putKey(number, put);
-            long revision = tally.revision(key);
+            long revision = keyReadback.revision(key);
             if (puts[put] != UNKNOWN && revision != puts[put]) {
                 problem.accept(key.toStringUtf8() + " was acknowledged at revision " + puts[put] + ", is "
                         + (revision == 0 ? "not there" : "at " + revision));
             }
-            if (revision != 0 && (tally.value(key) != put || tally.version(key) != 1)) {
-                problem.accept(key.toStringUtf8() + " is " + tally.value(key) + " in version " + tally.version(key));
+            if (revision != 0 && (keyReadback.value(key) != put || keyReadback.version(key) != 1)) {
+                problem.accept(key.toStringUtf8() + " is " + keyReadback.value(key) + " in version "
+                        + keyReadback.version(key));
             }
         }
     }

@@ -29,9 +29,9 @@ public final class Writers implements AutoCloseable {
         public static final Pace GENTLE = new Pace(4, Duration.ofMillis(2), Duration.ofSeconds(1));
     }
 
-    private final Timeline timeline = new Timeline();
+    private final WriteLog writeLog = new WriteLog();
     private final List<Writer> writers = new ArrayList<>();
-    private final List<Direct> connections = new ArrayList<>();
+    private final List<RawConnection> connections = new ArrayList<>();
     private volatile boolean stopping;
 
     private Writers() {}
@@ -40,10 +40,10 @@ public final class Writers implements AutoCloseable {
     public static Writers start(List<Member> members, Pace pace, long seed) {
         var all = new Writers();
         for (Member member : members) {
-            all.connections.add(new Direct(member));
+            all.connections.add(new RawConnection(member));
         }
         for (int i = 0; i < pace.writers(); i++) {
-            Writer writer = new Writer(i, all.connections, all.timeline, new Random(seed * 31 + i), pace.deadline());
+            Writer writer = new Writer(i, all.connections, all.writeLog, new Random(seed * 31 + i), pace.deadline());
             all.writers.add(writer);
             Thread.ofPlatform().name("writer-" + i).daemon().start(() -> all.run(writer, pace));
         }
@@ -58,20 +58,20 @@ public final class Writers implements AutoCloseable {
                 LockSupport.parkNanos(pace.pause().toNanos());
             }
         } catch (RuntimeException e) {
-            timeline.broken("a writer ended by " + e);
+            writeLog.broken("a writer ended by " + e);
         } finally {
             writer.ended.countDown();
         }
     }
 
-    public Timeline timeline() {
-        return timeline;
+    public WriteLog timeline() {
+        return writeLog;
     }
 
     /// Waits until `count` more writes were acknowledged.
     public void awaitMore(int count) {
-        int enough = timeline.count() + count;
-        Await.await(count + " more writes", Cluster.PATIENCE, () -> timeline.count() >= enough);
+        int enough = writeLog.count() + count;
+        Await.await(count + " more writes", Cluster.PATIENCE, () -> writeLog.count() >= enough);
     }
 
     /// Lets the calls that are under way end; nothing is written any more.
@@ -84,36 +84,36 @@ public final class Writers implements AutoCloseable {
 
     /// After [#stop]: reads everything back through `member` and fails when a promise was broken.
     public void verify(Member member) {
-        try (var direct = new Direct(member)) {
-            Tally tally = Tally.of(direct);
+        try (var rawConnection = new RawConnection(member)) {
+            KeyReadback keyReadback = KeyReadback.of(rawConnection);
             for (Writer writer : writers) {
-                writer.verifyPuts(tally, problem -> timeline.broken(member.name() + ": " + problem));
+                writer.verifyPuts(keyReadback, problem -> writeLog.broken(member.name() + ": " + problem));
             }
             for (int counter = 0; counter < Writer.COUNTERS; counter++) {
-                verifyCounter(member, tally, counter);
+                verifyCounter(member, keyReadback, counter);
             }
-            if (tally.strangers() > 0) {
-                timeline.broken(member.name() + " holds " + tally.strangers() + " keys that nobody wrote");
+            if (keyReadback.strangers() > 0) {
+                writeLog.broken(member.name() + " holds " + keyReadback.strangers() + " keys that nobody wrote");
             }
         }
-        timeline.check();
+        writeLog.check();
     }
 
-    private void verifyCounter(Member member, Tally tally, int counter) {
+    private void verifyCounter(Member member, KeyReadback keyReadback, int counter) {
         long increments = 0;
         for (Writer writer : writers) {
-            long done = tally.value(Writer.doneKey(counter, writer.number));
+            long done = keyReadback.value(Writer.doneKey(counter, writer.number));
             if (done < writer.acknowledged(counter) || done > writer.tried(counter)) {
-                timeline.broken(member.name() + ": counter " + counter + " has " + done + " increments of writer "
+                writeLog.broken(member.name() + ": counter " + counter + " has " + done + " increments of writer "
                         + writer.number + ", acknowledged " + writer.acknowledged(counter) + ", tried "
                         + writer.tried(counter));
             }
             increments += done;
         }
-        long value = tally.value(Writer.counterKey(counter));
-        long version = tally.version(Writer.counterKey(counter));
+        long value = keyReadback.value(Writer.counterKey(counter));
+        long version = keyReadback.version(Writer.counterKey(counter));
         if (value != increments || version != increments) {
-            timeline.broken(member.name() + ": counter " + counter + " is " + value + " after " + version
+            writeLog.broken(member.name() + ": counter " + counter + " is " + value + " after " + version
                     + " changes, by " + increments + " increments");
         }
     }
@@ -125,12 +125,13 @@ public final class Writers implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        connections.forEach(Direct::close);
+        connections.forEach(RawConnection::close);
     }
 
     /// A linearizable read of one key; throws like any call.
-    static long read(Direct direct, Duration deadline, ByteString key) {
-        return direct.kv(deadline)
+    static long read(RawConnection rawConnection, Duration deadline, ByteString key) {
+        return rawConnection
+                .kv(deadline)
                 .range(RangeRequest.newBuilder().setKey(key).build())
                 .getHeader()
                 .getRevision();

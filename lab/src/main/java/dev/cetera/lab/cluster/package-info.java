@@ -2,7 +2,7 @@
 /// one process of it that can be stopped, killed, frozen and started again (by another program too: that is an
 /// upgrade).
 ///
-/// A [Cluster] is several of them. [Writers] and [Watching] use it all the time and know at the end whether
+/// A [Cluster] is several of them. [Writers] and [VerifyingWatcher] use it all the time and know at the end whether
 /// every promise was kept.
 ///
 /// Ends only processes that it started, each by its own id.

@@ -246,16 +246,16 @@ final class DiskTargets {
     }
 
     static byte[] savedTree() throws IOException {
-        try (var machine = Machine.fresh()) {
-            var members = machine.machine().members();
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
+            var members = stateMachineFixture.machine().members();
             members.apply(Members.publish(7, 1, new Member.Attributes("m1", List.of("http://h:2379"))));
             members.apply(Members.setVersion(8, new ClusterVersion(3, 3, 0)));
             members.apply(Members.add(9, Member.of(2, List.of("http://h2:2380"), "")));
             members.apply(Members.remove(10, 2));
             for (var request : StateTargets.legacyRequests()) {
-                machine.apply(EntryType.NORMAL, request.toByteArray());
+                stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
             }
-            return machine.machine().saveLegacy();
+            return stateMachineFixture.machine().saveLegacy();
         }
     }
 

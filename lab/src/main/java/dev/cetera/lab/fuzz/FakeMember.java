@@ -11,12 +11,12 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.apply.Applied;
-import dev.cetera.apply.Ranges;
+import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.RangeExecutor;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
-import dev.cetera.node.RangeAnswer;
+import dev.cetera.node.RawRangeResponse;
 import dev.cetera.raft.EntryType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,16 +31,16 @@ import org.jspecify.annotations.Nullable;
 /// A member without raft, for services and pages: what is proposed is an entry at once, and applied. All that
 /// it can't do by itself it refuses. Confined.
 final class FakeMember implements InvocationHandler {
-    private final @Nullable Machine machine;
+    private final @Nullable StateMachineFixture stateMachineFixture;
 
-    private FakeMember(@Nullable Machine machine) {
-        this.machine = machine;
+    private FakeMember(@Nullable StateMachineFixture stateMachineFixture) {
+        this.stateMachineFixture = stateMachineFixture;
     }
 
-    /// @param machine null for one that only refuses
-    static Node of(@Nullable Machine machine) {
+    /// @param stateMachineFixture null for one that only refuses
+    static Node of(@Nullable StateMachineFixture stateMachineFixture) {
         return (Node) Proxy.newProxyInstance(
-                Node.class.getClassLoader(), new Class<?>[] {Node.class}, new FakeMember(machine));
+                Node.class.getClassLoader(), new Class<?>[] {Node.class}, new FakeMember(stateMachineFixture));
     }
 
     @Override
@@ -54,7 +54,7 @@ final class FakeMember implements InvocationHandler {
         if (method.getName().equals("asksWho")) {
             return false;
         }
-        if (arguments != null && arguments[arguments.length - 1] instanceof Answer<?>) {
+        if (arguments != null && arguments[arguments.length - 1] instanceof Callback<?>) {
             answer(method.getName(), arguments);
             return null;
         }
@@ -66,7 +66,9 @@ final class FakeMember implements InvocationHandler {
             return true;
         }
         if (type == long.class) {
-            return machine == null ? 1L : machine.machine().store().view().revision();
+            return stateMachineFixture == null
+                    ? 1L
+                    : stateMachineFixture.machine().store().view().revision();
         }
         if (type == String.class) {
             return "3.3.0";
@@ -81,24 +83,24 @@ final class FakeMember implements InvocationHandler {
 
     @SuppressWarnings("unchecked") // the signature says of what the answer is
     private void answer(String method, Object[] arguments) throws IOException {
-        var answer = (Answer<Object>) arguments[arguments.length - 1];
+        var callback = (Callback<Object>) arguments[arguments.length - 1];
         if (method.equals("caughtUp") || method.equals("linearize") || method.equals("renewAsPrimary")) {
-            answer.done(7L);
+            callback.done(7L);
             return;
         }
-        var on = machine;
+        var on = stateMachineFixture;
         var request = InternalRaftRequest.newBuilder().setID(9);
         switch (on == null ? null : arguments[0]) {
-            case RangeRequest range -> range(java.util.Objects.requireNonNull(on), range, answer);
-            case TxnRequest txn when readsOnly(txn) -> read(java.util.Objects.requireNonNull(on), txn, answer);
-            case TxnRequest txn -> propose(request.setTxn(txn), answer);
-            case PutRequest put -> propose(request.setPut(put), answer);
-            case DeleteRangeRequest delete -> propose(request.setDeleteRange(delete), answer);
-            case CompactionRequest compact -> propose(request.setCompaction(compact), answer);
-            case LeaseGrantRequest grant -> propose(request.setLeaseGrant(grant), answer);
-            case LeaseRevokeRequest revoke -> propose(request.setLeaseRevoke(revoke), answer);
-            case AlarmRequest alarm -> propose(request.setAlarm(alarm), answer);
-            case null, default -> answer.refused(Refusal.STOPPED);
+            case RangeRequest range -> range(java.util.Objects.requireNonNull(on), range, callback);
+            case TxnRequest txn when readsOnly(txn) -> read(java.util.Objects.requireNonNull(on), txn, callback);
+            case TxnRequest txn -> propose(request.setTxn(txn), callback);
+            case PutRequest put -> propose(request.setPut(put), callback);
+            case DeleteRangeRequest delete -> propose(request.setDeleteRange(delete), callback);
+            case CompactionRequest compact -> propose(request.setCompaction(compact), callback);
+            case LeaseGrantRequest grant -> propose(request.setLeaseGrant(grant), callback);
+            case LeaseRevokeRequest revoke -> propose(request.setLeaseRevoke(revoke), callback);
+            case AlarmRequest alarm -> propose(request.setAlarm(alarm), callback);
+            case null, default -> callback.refused(Refusal.STOPPED);
         }
     }
 
@@ -107,47 +109,48 @@ final class FakeMember implements InvocationHandler {
                 .allMatch(RequestOp::hasRequestRange);
     }
 
-    private static void range(Machine on, RangeRequest request, Answer<Object> answer) throws IOException {
-        try (var share = on.machine().room().share(1)) {
-            switch (on.machine().read(request, share)) {
-                case Outcome.Done<Ranges.Ranged>(var found) ->
-                    answer.done(new RangeAnswer(found.revision(), found.kvs(), found.more(), found.count()));
-                case Outcome.Refused<Ranges.Ranged>(var why) -> answer.refused(why);
+    private static void range(StateMachineFixture on, RangeRequest request, Callback<Object> callback)
+            throws IOException {
+        try (var reservation = on.machine().room().share(1)) {
+            switch (on.machine().read(request, reservation)) {
+                case Outcome.Done<RangeExecutor.Ranged>(var found) ->
+                    callback.done(new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count()));
+                case Outcome.Refused<RangeExecutor.Ranged>(var why) -> callback.refused(why);
             }
         }
     }
 
-    private static void read(Machine on, TxnRequest request, Answer<Object> answer) throws IOException {
+    private static void read(StateMachineFixture on, TxnRequest request, Callback<Object> callback) throws IOException {
         switch (on.machine().read(request)) {
-            case Outcome.Done<dev.cetera.api.etcdserverpb.TxnResponse>(var found) -> answer.done(found);
-            case Outcome.Refused<dev.cetera.api.etcdserverpb.TxnResponse>(var why) -> answer.refused(why);
+            case Outcome.Done<dev.cetera.api.etcdserverpb.TxnResponse>(var found) -> callback.done(found);
+            case Outcome.Refused<dev.cetera.api.etcdserverpb.TxnResponse>(var why) -> callback.refused(why);
         }
     }
 
     /// What passed the services' checks must be applied by every member, so an error here stops a cluster.
-    private void propose(InternalRaftRequest.Builder request, Answer<Object> answer) {
-        Applied applied;
+    private void propose(InternalRaftRequest.Builder request, Callback<Object> callback) {
+        ApplyResult applied;
         try {
-            applied = java.util.Objects.requireNonNull(machine)
+            applied = java.util.Objects.requireNonNull(stateMachineFixture)
                     .apply(EntryType.NORMAL, request.build().toByteArray());
         } catch (IOException fatal) {
             throw new UncheckedIOException("a client's request would stop all members", fatal);
         }
         var outcome = switch (applied) {
-            case Applied.Request it -> it.outcome();
-            case Applied.Compacting it -> it.outcome();
-            case Applied.Revoked it -> it.outcome();
-            case Applied.Account it -> it.outcome();
+            case ApplyResult.Request it -> it.outcome();
+            case ApplyResult.Compacting it -> it.outcome();
+            case ApplyResult.Revoked it -> it.outcome();
+            case ApplyResult.Account it -> it.outcome();
             default -> throw new AssertionError("a request was applied as " + applied);
         };
         switch (outcome) {
-            case Outcome.Done<?>(var response) -> answer.done(response);
-            case Outcome.Refused<?>(var why) -> answer.refused(why);
+            case Outcome.Done<?>(var response) -> callback.done(response);
+            case Outcome.Refused<?>(var why) -> callback.refused(why);
         }
     }
 
     @Override
     public String toString() {
-        return "FakeMember" + Arrays.asList(machine);
+        return "FakeMember" + Arrays.asList(stateMachineFixture);
     }
 }

@@ -96,7 +96,7 @@ public final class FuzzCommand implements Callable<Integer> {
     @SuppressWarnings("unchecked") // the class is loaded by another loader, but what it implements is the JDK's
     private static int hunt(List<String> arguments) throws ReflectiveOperationException {
         var loader = new InstrumentedClasses(FuzzCommand.class.getClassLoader());
-        var hunter = loader.loadClass(LongHunt.class.getName()).getDeclaredConstructor();
+        var hunter = loader.loadClass(FuzzSession.class.getName()).getDeclaredConstructor();
         hunter.setAccessible(true);
         return ((ToIntFunction<List<String>>) hunter.newInstance()).applyAsInt(arguments);
     }
@@ -107,13 +107,13 @@ public final class FuzzCommand implements Callable<Integer> {
             throw wrong("--replay needs --target");
         }
         var verdict =
-                judge(() -> Targets.named(name), Files.readAllBytes(input), Duration.ofMillis(LongHunt.HANG_MILLIS));
+                judge(() -> Targets.named(name), Files.readAllBytes(input), Duration.ofMillis(FuzzSession.HANG_MILLIS));
         System.out.println(verdict);
         return verdict instanceof Verdict.Broken ? 1 : 0;
     }
 
     /// Has a new target read its seeds and one input, in a thread of its own: either may never end.
-    static Verdict judge(Targets.Making target, byte[] input, Duration patience) throws InterruptedException {
+    static Verdict judge(Targets.Factory target, byte[] input, Duration patience) throws InterruptedException {
         var judging = new FutureTask<Verdict>(() -> {
             var reader = target.make();
             var oracle = new Oracle();

@@ -7,7 +7,7 @@ import com.google.gson.JsonParser;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.rpc.InProcessChannel;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.service.Services;
 import io.netty.buffer.Unpooled;
@@ -58,16 +58,17 @@ final class GatewayTargets {
     }
 
     private static String post(byte[] input) throws IOException {
-        try (var machine = Machine.fresh()) {
-            var services = new Services(FakeMember.of(machine), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
-            var calls = new LocalCalls();
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
+            var services = new Services(
+                    FakeMember.of(stateMachineFixture), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
+            var calls = new InProcessChannel();
             calls.serve(services);
             var gateway = new Gateway(calls, LIMITS.maxMessageBytes(), 60_000);
             var last = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
                 last = post(gateway, part);
             }
-            machine.requireRestorable();
+            stateMachineFixture.requireRestorable();
             return last;
         }
     }

@@ -4,17 +4,17 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.cluster.Membership;
-import dev.cetera.http.Pages;
+import dev.cetera.http.HttpRouter;
 import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.lab.fuzz.FuzzTarget.Budget;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
-import dev.cetera.net.Transport;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.peer.api.PeerPages;
-import dev.cetera.peer.rafthttp.PeerMeters;
+import dev.cetera.net.EventLoops;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.peer.rafthttp.PeerOptions;
 import dev.cetera.peer.rafthttp.PeerTransport;
+import dev.cetera.peer.rafthttp.TransportMetrics;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import dev.cetera.tls.ClientTls;
@@ -65,24 +65,24 @@ final class HttpTargets {
     private HttpTargets() {}
 
     static FuzzTarget client() {
-        var pages = OpsRoutes.client(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
+        var router = OpsRoutes.client(FakeMember.of(null), new Metrics(Metrics.Detail.BASIC), _ -> {});
         var seed = request("GET /health", "", "")
                 + request("GET /version?x=y", "", "")
                 + request("PUT /config/local/log", "", "{\"Level\":\"DEBUG\"}")
                 + request("GET /debug/vars", "", "")
                 + request("POST /v2/keys/a", "Content-Type: application/x-www-form-urlencoded\r\n", "value=1");
-        return target("client-http", List.of(seed), () -> pages, List::of);
+        return target("client-http", List.of(seed), () -> router, List::of);
     }
 
     static FuzzTarget peer() {
-        var pages = PeerPages.router(FakeMember.of(null));
+        var router = PeerEndpoints.router(FakeMember.of(null));
         var peers = new PeerTransport(
-                Transport.best(),
+                EventLoops.best(),
                 ClientTls.withoutFiles(),
                 PeerOptions.of(List.of("http://h:1"), 1_000_000_000L),
-                PeerMeters.NONE,
-                Time.system());
-        peers.start(new Deaf());
+                TransportMetrics.NONE,
+                TimeSource.system());
+        peers.start(new DiscardingReceiver());
         var head = """
                 X-Etcd-Cluster-ID: 9ae45c0afb30b22d
                 X-Server-Version: 3.3.27
@@ -102,7 +102,7 @@ final class HttpTargets {
                         + request("POST /leases/internal", "", "\n\4\b\7\20\1")
                         + request("GET /members/hashkv", "", "{\"revision\":5}")
                         + request("POST /members/promote/17", "", ""));
-        return target("peer-http", seeds, () -> pages, () -> List.of(peers.newHandler()));
+        return target("peer-http", seeds, () -> router, () -> List.of(peers.newHandler()));
     }
 
     private static String request(String line, String headers, String body) {
@@ -111,7 +111,7 @@ final class HttpTargets {
     }
 
     private static FuzzTarget target(
-            String name, List<String> seeds, Supplier<Pages> pages, Supplier<List<ChannelHandler>> front) {
+            String name, List<String> seeds, Supplier<HttpRouter> pages, Supplier<List<ChannelHandler>> front) {
         return FuzzTarget.of(
                         name,
                         seeds.stream().map(seed -> seed.getBytes(ISO_8859_1)).toList(),
@@ -140,7 +140,7 @@ final class HttpTargets {
     }
 
     /// The bytes come in pieces. A connection may be closed by them; no handler may throw.
-    private static String serve(byte[] input, Supplier<Pages> pages, List<ChannelHandler> front)
+    private static String serve(byte[] input, Supplier<HttpRouter> pages, List<ChannelHandler> front)
             throws ReflectiveOperationException, IOException {
         var channel = new EmbeddedChannel(handlers(pages, front).toArray(ChannelHandler[]::new));
         var sizes = new Random(input.length);
@@ -165,7 +165,7 @@ final class HttpTargets {
 
     /// How a port handles its connections is nobody's business outside of its package.
     @SuppressWarnings("unchecked") // the signature says so
-    private static List<ChannelHandler> handlers(Supplier<Pages> pages, List<ChannelHandler> front)
+    private static List<ChannelHandler> handlers(Supplier<HttpRouter> pages, List<ChannelHandler> front)
             throws ReflectiveOperationException {
         var handlers = Class.forName("dev.cetera.http.HttpPipeline")
                 .getDeclaredMethod("handlers", Supplier.class, List.class, long.class);
@@ -174,7 +174,7 @@ final class HttpTargets {
     }
 
     /// A member that takes messages and forgets them.
-    private static final class Deaf implements Inbound {
+    private static final class DiscardingReceiver implements RaftReceiver {
         @Override
         public long memberId() {
             return MEMBER;
@@ -187,7 +187,7 @@ final class HttpTargets {
 
         @Override
         public Membership membership() {
-            return new Membership(List.of(Machine.FIRST), Set.of(9L), null);
+            return new Membership(List.of(StateMachineFixture.FIRST), Set.of(9L), null);
         }
 
         @Override
@@ -202,7 +202,7 @@ final class HttpTargets {
         public void snapshotDelivered(long member, boolean arrived) {}
 
         @Override
-        public SnapshotInlet receiveSnapshot(Message.InstallSnapshot message) throws IOException {
+        public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
             throw new IOException("no room");
         }
 

@@ -77,16 +77,16 @@ final class InstrumentedClasses extends ClassLoader {
 
     private byte[] instrumented(String name, byte[] original) {
         return classFile.transformClass(
-                classFile.parse(original), ClassTransform.transformingMethodBodies(new Counting(name)));
+                classFile.parse(original), ClassTransform.transformingMethodBodies(new CoverageTransform(name)));
     }
 
     /// Adds the calls to the code of one class. Places are numbered by its name and their order in it: the
     /// same in each run.
-    private static final class Counting implements CodeTransform {
+    private static final class CoverageTransform implements CodeTransform {
         private final String className;
         private int places;
 
-        Counting(String className) {
+        CoverageTransform(String className) {
             this.className = className;
         }
 

@@ -5,9 +5,9 @@ import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
-import dev.cetera.raft.Message.Ballot;
 import dev.cetera.raft.Message.Campaign;
 import dev.cetera.raft.Message.Payload;
+import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.MalformedException;
@@ -57,7 +57,7 @@ final class MessageTargets {
                 new Message.AppendRejected(LOCAL, REMOTE, 5, 9, 8, 4),
                 new Message.VoteRequest(LOCAL, REMOTE, 6, Campaign.TRANSFER, 5, 10),
                 new Message.VoteRequest(LOCAL, REMOTE, 6, Campaign.PRE_VOTE, 5, 10),
-                new Message.VoteReply(LOCAL, REMOTE, 6, Ballot.VOTE, true),
+                new Message.VoteReply(LOCAL, REMOTE, 6, VoteKind.VOTE, true),
                 new Message.InstallSnapshot(LOCAL, REMOTE, 6, snapshot),
                 new Message.Heartbeat(LOCAL, REMOTE, 6, 9, data),
                 new Message.HeartbeatReply(LOCAL, REMOTE, 6, data),
@@ -73,11 +73,11 @@ final class MessageTargets {
 
     private static String readMessage(byte[] input) throws MalformedException {
         var decoded = MessageCodec.decode(input);
-        if (!(decoded instanceof Decoded.Said(Message message))) {
+        if (!(decoded instanceof Decoded.RaftMessage(Message message))) {
             return decoded.getClass().getSimpleName();
         }
         byte[] encoded = MessageCodec.encode(message);
-        if (!(MessageCodec.decode(encoded) instanceof Decoded.Said(Message again))
+        if (!(MessageCodec.decode(encoded) instanceof Decoded.RaftMessage(Message again))
                 || !Arrays.equals(MessageCodec.encode(again), encoded)) {
             throw new AssertionError(message + " does not come back");
         }
@@ -158,7 +158,7 @@ final class MessageTargets {
     }
 
     @FunctionalInterface
-    private interface Opening {
+    private interface ReaderFactory {
         Frames open() throws Exception;
     }
 
@@ -184,12 +184,12 @@ final class MessageTargets {
     }
 
     /// The bytes come in one piece and, to another reader, in pieces of any size: both must say the same.
-    private static FuzzTarget stream(String name, byte[] seed, Opening opening) {
+    private static FuzzTarget stream(String name, byte[] seed, ReaderFactory readerFactory) {
         return FuzzTarget.of(name, List.of(seed), Set.of(MalformedException.class), input -> {
             var whole = new ArrayList<String>();
             var pieces = new ArrayList<String>();
-            var failure = read(opening.open(), Unpooled.wrappedBuffer(input), whole);
-            var reader = opening.open();
+            var failure = read(readerFactory.open(), Unpooled.wrappedBuffer(input), whole);
+            var reader = readerFactory.open();
             MalformedException failureInPieces = null;
             var sizes = new Random(input.length);
             for (int at = 0; at < input.length && failureInPieces == null; ) {
@@ -214,7 +214,7 @@ final class MessageTargets {
             reader.read(
                     in,
                     decoded -> said.add(
-                            decoded instanceof Decoded.Said(Message message)
+                            decoded instanceof Decoded.RaftMessage(Message message)
                                     ? Arrays.hashCode(MessageCodec.encode(message))
                                             + message.getClass().getSimpleName()
                                     : decoded.toString()));

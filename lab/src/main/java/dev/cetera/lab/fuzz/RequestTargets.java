@@ -64,14 +64,15 @@ final class RequestTargets {
     }
 
     private static String call(byte[] input) throws IOException {
-        try (var machine = Machine.fresh()) {
-            var services = new Services(FakeMember.of(machine), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
+            var services = new Services(
+                    FakeMember.of(stateMachineFixture), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
             var last = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
                 var method = services.lookupMethod(part.name(), null);
                 last = method == null ? "unknown" : call(method, part.bytes());
             }
-            machine.requireRestorable();
+            stateMachineFixture.requireRestorable();
             return last;
         }
     }

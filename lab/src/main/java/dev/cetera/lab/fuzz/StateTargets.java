@@ -16,13 +16,13 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.apply.Applied;
+import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.ReceivedState;
 import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.Cursor;
 import dev.cetera.bolt.FreelistForm;
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.bolt.Tx;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
@@ -241,31 +241,31 @@ final class StateTargets {
     }
 
     static byte[] database(int changes) throws IOException {
-        try (var machine = Machine.fresh()) {
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
             for (var request : requests()) {
-                machine.apply(EntryType.NORMAL, request.toByteArray());
+                stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
             }
             for (int i = 0; i < changes; i++) {
                 var put = PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k" + i % 20))
                         .setValue(ByteString.copyFrom(new byte[i]));
-                machine.apply(
+                stateMachineFixture.apply(
                         EntryType.NORMAL,
                         InternalRaftRequest.newBuilder().setPut(put).build().toByteArray());
             }
-            machine.backend().commit();
-            return machine.disk().bytes(Machine.DATABASE);
+            stateMachineFixture.backend().commit();
+            return stateMachineFixture.disk().bytes(StateMachineFixture.DATABASE);
         }
     }
 
     private static String readDatabase(byte[] input) throws IOException {
         var disk = new FakeDisk(1);
-        disk.put(Machine.DATABASE, input);
-        try (var machine = Machine.on(disk)) {
-            var backend = machine.backend();
+        disk.put(StateMachineFixture.DATABASE, input);
+        try (var stateMachineFixture = StateMachineFixture.on(disk)) {
+            var backend = stateMachineFixture.backend();
             for (var request : requests()) {
-                if (machine.index() < Long.MAX_VALUE - 10) {
-                    machine.apply(EntryType.NORMAL, request.toByteArray());
+                if (stateMachineFixture.index() < Long.MAX_VALUE - 10) {
+                    stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
                 }
             }
             backend.commit();
@@ -274,8 +274,9 @@ final class StateTargets {
             if (backend.hash() != hash) {
                 throw new AssertionError("defragmentation changed what the database holds");
             }
-            return "alarms " + Math.min(2, machine.machine().alarms().list().size()) + ", leases "
-                    + Math.min(2, machine.machine().leases().size());
+            return "alarms "
+                    + Math.min(2, stateMachineFixture.machine().alarms().list().size()) + ", leases "
+                    + Math.min(2, stateMachineFixture.machine().leases().size());
         }
     }
 
@@ -298,19 +299,21 @@ final class StateTargets {
     }
 
     private static String install(FakeDisk from, Path path, Snapshot snapshot) throws IOException {
-        try (var machine = Machine.fresh()) {
-            machine.disk().put(Machine.DIRECTORY.resolve("received"), from.bytes(path));
-            try (var replacement =
-                    Replacement.open(machine.disk(), Machine.DIRECTORY.resolve("received"), Shrinking.NEVER)) {
-                machine.machine().install(replacement, snapshot);
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
+            stateMachineFixture.disk().put(StateMachineFixture.DIRECTORY.resolve("received"), from.bytes(path));
+            try (var replacement = Replacement.open(
+                    stateMachineFixture.disk(),
+                    StateMachineFixture.DIRECTORY.resolve("received"),
+                    ShrinkPolicy.NEVER)) {
+                stateMachineFixture.machine().install(replacement, snapshot);
             } catch (IOException late) {
                 throw new AssertionError("accepted, but a member can't go on from it", late);
             }
             for (var request : requests()) {
-                machine.applyAfter(machine.backend().consistentIndex(), request.toByteArray());
+                stateMachineFixture.applyAfter(stateMachineFixture.backend().consistentIndex(), request.toByteArray());
             }
-            machine.backend().commit();
-            return "revision " + (machine.machine().store().view().revision() > 60 ? "high" : "low");
+            stateMachineFixture.backend().commit();
+            return "revision " + (stateMachineFixture.machine().store().view().revision() > 60 ? "high" : "low");
         }
     }
 
@@ -469,7 +472,7 @@ final class StateTargets {
     }
 
     private static String applyEntries(byte[] input) throws IOException {
-        try (var machine = Machine.fresh()) {
+        try (var stateMachineFixture = StateMachineFixture.fresh()) {
             var last = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
                 var type = switch (part.name()) {
@@ -477,16 +480,17 @@ final class StateTargets {
                     case "d" -> EntryType.CONF_CHANGE_V2;
                     default -> EntryType.NORMAL;
                 };
-                last = shape(machine.apply(type, part.bytes()));
+                last = shape(stateMachineFixture.apply(type, part.bytes()));
             }
-            machine.requireRestorable();
+            stateMachineFixture.requireRestorable();
             return last;
         }
     }
 
-    private static String shape(Applied applied) {
+    private static String shape(ApplyResult applied) {
         var name = applied.getClass().getSimpleName();
-        return applied instanceof Applied.Request request && request.outcome() instanceof Outcome.Refused<?>(var why)
+        return applied instanceof ApplyResult.Request request
+                        && request.outcome() instanceof Outcome.Refused<?>(var why)
                 ? name + " " + why
                 : name;
     }

@@ -9,11 +9,11 @@ import java.util.Map;
 final class Targets {
     /// Makes a target with its seeds.
     @FunctionalInterface
-    interface Making {
+    interface Factory {
         FuzzTarget make() throws IOException;
     }
 
-    private static final Map<String, Making> ALL = new LinkedHashMap<>();
+    private static final Map<String, Factory> ALL = new LinkedHashMap<>();
 
     static {
         ALL.put("wal", DiskTargets::log);
@@ -42,10 +42,10 @@ final class Targets {
 
     /// @throws IllegalArgumentException when there is none of that name
     static FuzzTarget named(String name) throws IOException {
-        var making = ALL.get(name);
-        if (making == null) {
+        var factory = ALL.get(name);
+        if (factory == null) {
             throw new IllegalArgumentException("no target '" + name + "', expected one of " + names());
         }
-        return making.make();
+        return factory.make();
     }
 }

@@ -9,7 +9,7 @@
 /// thousand mutations of each target.
 ///
 /// The long mode ([FuzzCommand], `bin/lab fuzz`) is guided by coverage: [InstrumentedClasses] loads the
-/// product with a counter at every branch, and [Hunt] keeps what reaches something new. The usual fuzzer for
+/// product with a counter at every branch, and [FuzzLoop] keeps what reaches something new. The usual fuzzer for
 /// Java, Jazzer, cannot instrument classes of this Java release; the JDK's own class-file interface can, and
 /// so no foreign agent is needed.
 ///

@@ -8,7 +8,7 @@ import java.util.List;
 /// revision that it knows of.
 ///
 /// @param number counts the watches of a history
-public record Watch(int number, List<Leg> legs) {
+public record Watch(int number, List<WatchStream> legs) {
     public Watch {
         legs = List.copyOf(legs);
     }
@@ -19,14 +19,15 @@ public record Watch(int number, List<Leg> legs) {
     /// @param asked   when it was sent
     /// @param told    the responses to this watch, in the order of their arrival
     /// @param end     why there were no more
-    public record Leg(String member, WatchCreateRequest request, long asked, List<Told> told, End end) {
-        public Leg {
+    public record WatchStream(
+            String member, WatchCreateRequest request, long asked, List<TimedResponse> told, End end) {
+        public WatchStream {
             told = List.copyOf(told);
         }
     }
 
     /// A response, and when it came.
-    public record Told(long at, WatchResponse response) {}
+    public record TimedResponse(long at, WatchResponse response) {}
 
     /// Why a leg has no more responses.
     public enum End {

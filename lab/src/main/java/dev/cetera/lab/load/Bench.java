@@ -60,7 +60,7 @@ public final class Bench implements Callable<Integer> {
     private @Nullable Long pid;
 
     @Mixin
-    private Contenders contenders;
+    private ServerOptions serverOptions;
 
     @Option(
             names = "--rounds",
@@ -101,7 +101,7 @@ public final class Bench implements Callable<Integer> {
     private int members = 1;
 
     @Mixin
-    private Data data = new Data(100_000);
+    private DatasetOptions datasetOptions = new DatasetOptions(100_000);
 
     @Option(names = "--list-keys", description = "Keys in one answer of list-* (${DEFAULT-VALUE}).")
     private int listKeys = 1000;
@@ -126,11 +126,11 @@ public final class Bench implements Callable<Integer> {
     private final Progress progress = Progress.onStandardError();
 
     public Bench() {
-        this(new Contenders());
+        this(new ServerOptions());
     }
 
-    Bench(Contenders contenders) {
-        this.contenders = contenders;
+    Bench(ServerOptions serverOptions) {
+        this.serverOptions = serverOptions;
     }
 
     /// Lists the workloads at the end of the help.
@@ -160,7 +160,7 @@ public final class Bench implements Callable<Integer> {
                     : workloads.stream().map(title -> Row.of(title, base)).toList();
             endpoints.forEach(Connections::parse);
             checkTogether();
-            programs = contenders.programs();
+            programs = serverOptions.programs();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(Objects.requireNonNull(spec).commandLine(), e.getMessage(), e);
         }
@@ -189,7 +189,7 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void checkTogether() {
-        if (!endpoints.isEmpty() && contenders.several()) {
+        if (!endpoints.isEmpty() && serverOptions.several()) {
             throw new IllegalArgumentException("--against starts both servers itself; it does not go with --endpoints");
         }
         if (members < 1) {
@@ -211,9 +211,9 @@ public final class Bench implements Callable<Integer> {
                 Duration.ofMillis(Math.round(duration * 1000)),
                 Duration.ofMillis(Math.round(warmUp * 1000)),
                 rate,
-                data.keySize(),
-                data.valueSize(),
-                data.keys(),
+                datasetOptions.keySize(),
+                datasetOptions.valueSize(),
+                datasetOptions.keys(),
                 listKeys,
                 watchers,
                 history,
@@ -223,7 +223,7 @@ public final class Bench implements Callable<Integer> {
     /// What the numbers depend on, for whoever reads them later.
     private String caption(Settings settings) throws IOException {
         String where = endpoints.isEmpty()
-                ? "data on " + Files.getFileStore(contenders.dir()).type()
+                ? "data on " + Files.getFileStore(serverOptions.dir()).type()
                 : "servers " + String.join(",", endpoints);
         return String.format(
                 Locale.ROOT,
@@ -244,7 +244,7 @@ public final class Bench implements Callable<Integer> {
 
     private void runStarted(Program program, Trial trial, List<Row> chosen, Results results)
             throws IOException, InterruptedException {
-        contenders.fresh(members, cluster -> {
+        serverOptions.fresh(members, cluster -> {
             cluster.start(Collections.nCopies(members, program));
             var target = new Target(
                     program.name(),

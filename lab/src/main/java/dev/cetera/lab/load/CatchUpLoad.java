@@ -97,7 +97,7 @@ final class CatchUpLoad implements Load {
 
         Watcher(int number) {
             this.number = number;
-            this.stream = connections.channel(number).newCall(Wire.WATCH, CallOptions.DEFAULT);
+            this.stream = connections.channel(number).newCall(RawMethods.WATCH, CallOptions.DEFAULT);
         }
 
         void begin() {

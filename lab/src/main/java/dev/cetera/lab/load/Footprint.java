@@ -39,10 +39,10 @@ public final class Footprint implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Mixin
-    private Contenders contenders;
+    private ServerOptions serverOptions;
 
     @Mixin
-    private Data data = new Data(1_000_000);
+    private DatasetOptions datasetOptions = new DatasetOptions(1_000_000);
 
     @Option(names = "--overwrites", description = "Puts on top, ten times compacted in between (${DEFAULT-VALUE}).")
     private int overwrites = 1_000_000;
@@ -68,19 +68,19 @@ public final class Footprint implements Callable<Integer> {
     private final Progress progress = Progress.onStandardError();
 
     public Footprint() {
-        this(new Contenders());
+        this(new ServerOptions());
     }
 
-    Footprint(Contenders contenders) {
-        this.contenders = contenders;
+    Footprint(ServerOptions serverOptions) {
+        this.serverOptions = serverOptions;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var figures = new LinkedHashMap<String, List<Double>>();
-        List<Program> programs = contenders.programs();
+        List<Program> programs = serverOptions.programs();
         for (Program program : programs) {
-            contenders.fresh(1, cluster -> new Course(program, cluster, figures).run());
+            serverOptions.fresh(1, cluster -> new Measurement(program, cluster, figures).run());
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(table(programs, figures));
@@ -89,17 +89,17 @@ public final class Footprint implements Callable<Integer> {
     }
 
     /// What one server goes through.
-    private final class Course {
+    private final class Measurement {
         private final Program program;
         private final Member member;
         private final Map<String, List<Double>> figures;
         private final Settings writing;
 
-        Course(Program program, Cluster cluster, Map<String, List<Double>> figures) {
+        Measurement(Program program, Cluster cluster, Map<String, List<Double>> figures) {
             this.program = program;
             this.member = cluster.member(0);
             this.figures = figures;
-            this.writing = Settings.plain(data, Math.max(1, overwrites / 10));
+            this.writing = Settings.plain(datasetOptions, Math.max(1, overwrites / 10));
         }
 
         void run() throws IOException, InterruptedException {
@@ -118,7 +118,7 @@ public final class Footprint implements Callable<Integer> {
         }
 
         private void full() throws IOException, InterruptedException {
-            say("writes " + data.keys() + " keys");
+            say("writes " + datasetOptions.keys() + " keys");
             new Trial(writing, progress).fill(target());
             Stopwatch.pass(settle);
             noteMemory("memory with the keys, MB");
@@ -151,7 +151,12 @@ public final class Footprint implements Callable<Integer> {
             try (var later = Meter.timer();
                     var connections = new Connections(target().endpoints(), 100);
                     var _ = new WatchLoad(
-                            writing, connections, new Meter(0, later), Math.min(watchers, data.keys()), 1, 1)) {
+                            writing,
+                            connections,
+                            new Meter(0, later),
+                            Math.min(watchers, datasetOptions.keys()),
+                            1,
+                            1)) {
                 noteMemory("memory with watchers, MB");
                 later.shutdownNow();
             }
@@ -168,7 +173,7 @@ public final class Footprint implements Callable<Integer> {
         private void killed() throws IOException, InterruptedException {
             say("is killed");
             try (var connections = new Connections(target().endpoints(), 100)) {
-                CatchUpLoad.write(Settings.plain(data, logEntries), connections);
+                CatchUpLoad.write(Settings.plain(datasetOptions, logEntries), connections);
             }
             member.kill();
             note("start after a kill, s", secondsToServing());

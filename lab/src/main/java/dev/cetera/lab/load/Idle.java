@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class Idle implements Callable<Integer> {
     @Mixin
-    private Contenders contenders = new Contenders();
+    private ServerOptions serverOptions = new ServerOptions();
 
     @Option(names = "--members", description = "Of each cluster (${DEFAULT-VALUE}).")
     private int members = 3;
@@ -32,8 +32,8 @@ public final class Idle implements Callable<Integer> {
         System.out.printf(
                 "%-10s %12s %12s %12s %14s %14s%n",
                 "server", "new cluster", "all restart", "one restart", "memory each", "processor each");
-        for (Program program : contenders.programs()) {
-            contenders.fresh(members, cluster -> measure(program, cluster));
+        for (Program program : serverOptions.programs()) {
+            serverOptions.fresh(members, cluster -> measure(program, cluster));
         }
         return 0;
     }

@@ -31,7 +31,7 @@ final class KeepAliveLoad implements Load {
                             LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
                     .getID();
             clients.add(new Client(
-                    lease, connections.channel(i).newCall(Wire.KEEP_ALIVE, CallOptions.DEFAULT), meter, active));
+                    lease, connections.channel(i).newCall(RawMethods.KEEP_ALIVE, CallOptions.DEFAULT), meter, active));
         }
     }
 

@@ -63,10 +63,10 @@ public final class Pauses implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Mixin
-    private Contenders contenders;
+    private ServerOptions serverOptions;
 
     @Mixin
-    private Data data = new Data(100_000);
+    private DatasetOptions datasetOptions = new DatasetOptions(100_000);
 
     @Option(
             names = "--history",
@@ -111,11 +111,11 @@ public final class Pauses implements Callable<Integer> {
     private final Progress progress = Progress.onStandardError();
 
     public Pauses() {
-        this(new Contenders());
+        this(new ServerOptions());
     }
 
-    Pauses(Contenders contenders) {
-        this.contenders = contenders;
+    Pauses(ServerOptions serverOptions) {
+        this.serverOptions = serverOptions;
     }
 
     /// One thing that keeps the server busy, from beginning to end.
@@ -136,8 +136,8 @@ public final class Pauses implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var lines = new ArrayList<Line>();
-        for (Program program : contenders.programs()) {
-            contenders.fresh(follower ? 3 : 1, cluster -> lines.addAll(measure(program, cluster)));
+        for (Program program : serverOptions.programs()) {
+            serverOptions.fresh(follower ? 3 : 1, cluster -> lines.addAll(measure(program, cluster)));
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(table(lines));
@@ -150,9 +150,10 @@ public final class Pauses implements Callable<Integer> {
         var leader = cluster.leader();
         var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
         var late = follower ? cluster.others(leader).getFirst() : null;
-        Settings writing = Settings.plain(data, history);
+        Settings writing = Settings.plain(datasetOptions, history);
         var trial = new Trial(writing, progress);
-        progress.say(program.name() + ": writes " + data.keys() + " keys and " + history + " revisions of them");
+        progress.say(
+                program.name() + ": writes " + datasetOptions.keys() + " keys and " + history + " revisions of them");
         trial.fill(target);
         if (late != null) {
             late.freeze();
@@ -171,9 +172,9 @@ public final class Pauses implements Callable<Integer> {
                     Load gets = Workload.RANGE_LINEARIZABLE.open(probes, probing, getting)) {
                 puts.start();
                 gets.start();
-                var occasions = new Occasions(
+                var scenarios = new Scenarios(
                         target, leader.dataDir().resolve("member/snap/db").toRealPath(), busy, putting, getting, later);
-                return late == null ? occasions.all(first) : occasions.whenBack(late);
+                return late == null ? scenarios.all(first) : scenarios.whenBack(late);
             } finally {
                 putting.stop();
                 getting.stop();
@@ -183,7 +184,7 @@ public final class Pauses implements Callable<Integer> {
     }
 
     /// The works of one server, one after the other, while the probes go on.
-    private final class Occasions {
+    private final class Scenarios {
         private final Trial.Target target;
         private final Path file;
         private final Connections busy;
@@ -193,7 +194,7 @@ public final class Pauses implements Callable<Integer> {
         private final ManagedChannel channel;
         private final List<Line> lines = new ArrayList<>();
 
-        Occasions(
+        Scenarios(
                 Trial.Target target,
                 Path file,
                 Connections busy,
@@ -248,12 +249,13 @@ public final class Pauses implements Callable<Integer> {
         }
 
         private void crowds() throws IOException, InterruptedException {
-            var crowds = new Crowds(target.endpoints(), Settings.plain(data, history), least, progress);
-            during(clients + " clients put", () -> crowds.put(clients));
-            during(watchers + " watchers", () -> crowds.watch(watchers));
+            var connectionFloods =
+                    new ConnectionFloods(target.endpoints(), Settings.plain(datasetOptions, history), least, progress);
+            during(clients + " clients put", () -> connectionFloods.put(clients));
+            during(watchers + " watchers", () -> connectionFloods.watch(watchers));
             int silent = Sockets.affordable(sockets, progress);
-            during(silent + " silent clients", () -> crowds.keepSilent(silent));
-            during(slow + " slow clients", () -> crowds.askSlowly(slow));
+            during(silent + " silent clients", () -> connectionFloods.keepSilent(silent));
+            during(slow + " slow clients", () -> connectionFloods.askSlowly(slow));
         }
 
         private void during(String title, Work work) throws IOException, InterruptedException {
@@ -333,11 +335,11 @@ public final class Pauses implements Callable<Integer> {
                 var answers = new ArrayList<Future<Integer>>();
                 for (int i = 0; i < lists; i++) {
                     var connection = busy.channel(i);
-                    answers.add(threads.submit(
-                            () -> ClientCalls.blockingUnaryCall(connection, Wire.RANGE, CallOptions.DEFAULT, request)));
+                    answers.add(threads.submit(() ->
+                            ClientCalls.blockingUnaryCall(connection, RawMethods.RANGE, CallOptions.DEFAULT, request)));
                 }
                 for (Future<Integer> answer : answers) {
-                    if (answer.get() < data.keys() * data.valueSize()) {
+                    if (answer.get() < datasetOptions.keys() * datasetOptions.valueSize()) {
                         throw new IllegalStateException("a list of " + answer.get() + " bytes is too short");
                     }
                 }

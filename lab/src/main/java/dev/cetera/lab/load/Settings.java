@@ -48,7 +48,7 @@ record Settings(
     }
 
     /// As many clients as make a server busy, for what measures something else than their requests.
-    static Settings plain(Data data, int history) {
+    static Settings plain(DatasetOptions datasetOptions, int history) {
         return new Settings(
                 1000,
                 100,
@@ -56,9 +56,9 @@ record Settings(
                 Duration.ofSeconds(1),
                 Duration.ZERO,
                 0,
-                data.keySize(),
-                data.valueSize(),
-                data.keys(),
+                datasetOptions.keySize(),
+                datasetOptions.valueSize(),
+                datasetOptions.keys(),
                 1,
                 1,
                 history,

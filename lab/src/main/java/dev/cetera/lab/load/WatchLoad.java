@@ -77,7 +77,7 @@ final class WatchLoad implements Load {
     private void watchAll() {
         int watchers = keys * watchersPerKey;
         for (int i = 0; i < connections.count(); i++) {
-            var stream = connections.channel(i).newCall(Wire.WATCH, CallOptions.DEFAULT);
+            var stream = connections.channel(i).newCall(RawMethods.WATCH, CallOptions.DEFAULT);
             streams.add(stream);
             stream.start(new Watcher(), new Metadata());
             stream.request(Integer.MAX_VALUE);
@@ -148,7 +148,7 @@ final class WatchLoad implements Load {
                     .putInt(number)
                     .putInt(current)
                     .putLong(System.nanoTime());
-            var call = connections.channel(number).newCall(Wire.PUT, CallOptions.DEFAULT);
+            var call = connections.channel(number).newCall(RawMethods.PUT, CallOptions.DEFAULT);
             call.start(new Answer(), new Metadata());
             call.request(2);
             call.sendMessage(request);

@@ -89,7 +89,7 @@ enum Workload {
                         settings.history());
             case LEASE_KEEP_ALIVE -> new KeepAliveLoad(settings, connections, meter);
             case EMPTY -> {
-                var check = new Request(Wire.HEALTH, new byte[0], 1);
+                var check = new Request(RawMethods.HEALTH, new byte[0], 1);
                 yield unary(settings, connections, meter, _ -> check);
             }
         };
@@ -102,7 +102,7 @@ enum Workload {
 
     private static Function<SplittableRandom, Request> put(Settings settings) {
         var template = template(putOf(settings), settings);
-        return random -> new Request(Wire.PUT, template.with(random.nextInt(settings.keys()), 1), 1);
+        return random -> new Request(RawMethods.PUT, template.with(random.nextInt(settings.keys()), 1), 1);
     }
 
     private static Function<SplittableRandom, Request> range(Settings settings, int count, boolean serializable) {
@@ -115,7 +115,7 @@ enum Workload {
         var template = template(request.build(), settings);
         int starts = settings.keys() - count + 1;
         int leastAnswer = count * (settings.keySize() + settings.valueSize());
-        return random -> new Request(Wire.RANGE, template.with(random.nextInt(starts), count), leastAnswer);
+        return random -> new Request(RawMethods.RANGE, template.with(random.nextInt(starts), count), leastAnswer);
     }
 
     private static Function<SplittableRandom, Request> txn(Settings settings) {
@@ -130,7 +130,7 @@ enum Workload {
                 .addFailure(RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(key)));
         var template = template(request.build(), settings);
-        return random -> new Request(Wire.TXN, template.with(random.nextInt(settings.keys()), 1), 1);
+        return random -> new Request(RawMethods.TXN, template.with(random.nextInt(settings.keys()), 1), 1);
     }
 
     private static Template template(MessageLite request, Settings settings) {

@@ -5,7 +5,7 @@
 /// on one server and makes a [Result] of it; [Report] and [Plot] show the results.
 ///
 /// Three more commands: [Idle] shows what a cluster takes that nobody uses, [Footprint] what one member takes of a
-/// machine, [Pauses] how long a few clients wait while a server does something big or [Crowds] come.
+/// machine, [Pauses] how long a few clients wait while a server does something big or [ConnectionFloods] come.
 ///
 /// Server and generator share a machine, so the generator is built to cost little: requests are byte templates
 /// in which only the key is exchanged ([Template]), responses are measured but not decoded, and everything

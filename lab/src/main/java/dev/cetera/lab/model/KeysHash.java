@@ -19,10 +19,10 @@ final class KeysHash {
 
     private KeysHash() {}
 
-    static @Nullable Integer of(Moment moment, long compacted) {
+    static @Nullable Integer of(RevisionState revisionState, long compacted) {
         var newest = new HashMap<ByteString, Change>();
-        var changes = changes(moment, newest);
-        if (compacted >= 0 && moment.keys().size() == 0) {
+        var changes = changes(revisionState, newest);
+        if (compacted >= 0 && revisionState.keys().size() == 0) {
             return null;
         }
         var crc = new CRC32C();
@@ -35,9 +35,9 @@ final class KeysHash {
         return (int) crc.getValue();
     }
 
-    private static List<Change> changes(Moment moment, Map<ByteString, Change> newest) {
-        var moments = new ArrayList<Moment>();
-        for (var at = moment; at != null; at = at.before()) {
+    private static List<Change> changes(RevisionState revisionState, Map<ByteString, Change> newest) {
+        var moments = new ArrayList<RevisionState>();
+        for (var at = revisionState; at != null; at = at.before()) {
             moments.add(at);
         }
         var changes = new ArrayList<Change>();

@@ -16,7 +16,7 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.lease.Leases;
+import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
@@ -32,17 +32,18 @@ import org.jspecify.annotations.Nullable;
 /// It knows no time. That a lease ends is a step of its own ([#endLease]).
 public final class State {
     /// Nothing written, revision 1.
-    public static final State EMPTY = new State(Moment.FIRST, -1, SortedTree.empty(Comparator.<Long>naturalOrder()), 0);
+    public static final State EMPTY =
+            new State(RevisionState.FIRST, -1, SortedTree.empty(Comparator.<Long>naturalOrder()), 0);
 
     /// What a request comes to. A refused one changes nothing.
     public record Step(State after, Outcome<? extends Message> outcome) {}
 
-    private final Moment now;
+    private final RevisionState now;
     private final long compacted;
     private final SortedTree<Long, Long> ttls;
     private final long leasesPrint;
 
-    private State(Moment now, long compacted, SortedTree<Long, Long> ttls, long leasesPrint) {
+    private State(RevisionState now, long compacted, SortedTree<Long, Long> ttls, long leasesPrint) {
         this.now = now;
         this.compacted = compacted;
         this.ttls = ttls;
@@ -115,10 +116,10 @@ public final class State {
     /// Carries out a request of a client. A grant must have its id.
     public Step apply(Message request) {
         return switch (request) {
-            case PutRequest put -> new Writing(this, now, ttls).put(put);
-            case DeleteRangeRequest delete -> new Writing(this, now, ttls).delete(delete);
-            case TxnRequest txn -> new Writing(this, now, ttls).txn(txn);
-            case RangeRequest range -> new Writing(this, now, ttls).range(range);
+            case PutRequest put -> new TxnModel(this, now, ttls).put(put);
+            case DeleteRangeRequest delete -> new TxnModel(this, now, ttls).delete(delete);
+            case TxnRequest txn -> new TxnModel(this, now, ttls).txn(txn);
+            case RangeRequest range -> new TxnModel(this, now, ttls).range(range);
             case CompactionRequest compaction -> compact(compaction.getRevision());
             case LeaseGrantRequest grant -> grant(grant);
             case LeaseRevokeRequest revoke ->
@@ -143,7 +144,7 @@ public final class State {
 
     private Step grant(LeaseGrantRequest request) {
         long id = request.getID();
-        if (request.getTTL() > Leases.MAX_TTL_SECONDS) {
+        if (request.getTTL() > Lessor.MAX_TTL_SECONDS) {
             return refused(Refusal.LEASE_TTL_TOO_LARGE);
         }
         if (hasLease(id)) {
@@ -160,9 +161,9 @@ public final class State {
         if (!hasLease(id)) {
             throw new IllegalArgumentException("there is no lease " + id);
         }
-        var writing = new Writing(this, now, ttls);
-        attached(id).forEach(writing::delete);
-        return new State(writing.moment(), compacted, ttls.without(id), leasesPrint ^ print(id));
+        var txnModel = new TxnModel(this, now, ttls);
+        attached(id).forEach(txnModel::delete);
+        return new State(txnModel.moment(), compacted, ttls.without(id), leasesPrint ^ print(id));
     }
 
     private static long print(long lease) {
@@ -170,8 +171,8 @@ public final class State {
         return (mixed ^ mixed >>> 31) * 0x94D049BB133111EBL;
     }
 
-    State movedTo(Moment moment) {
-        return new State(moment, compacted, ttls, leasesPrint);
+    State movedTo(RevisionState revisionState) {
+        return new State(revisionState, compacted, ttls, leasesPrint);
     }
 
     Step refused(Refusal why) {

@@ -44,7 +44,7 @@ public final class Trial {
         }
     }
 
-    private final BrokenProduct product;
+    private final Mutant product;
     private final int members;
     private final int seeds;
     private final Pattern noticedBy;
@@ -61,7 +61,7 @@ public final class Trial {
     @GuardedBy("this")
     private int first = Integer.MAX_VALUE;
 
-    private Trial(BrokenProduct product, int members, int seeds, Pattern noticedBy) {
+    private Trial(Mutant product, int members, int seeds, Pattern noticedBy) {
         this.product = product;
         this.members = members;
         this.seeds = seeds;
@@ -84,7 +84,7 @@ public final class Trial {
     private static Result run(List<Mutation.Edit> edits, int members, int seeds, Pattern noticedBy)
             throws InterruptedException {
         long began = System.nanoTime();
-        var trial = new Trial(BrokenProduct.of(edits), members, seeds, noticedBy);
+        var trial = new Trial(Mutant.of(edits), members, seeds, noticedBy);
         for (int i = Runtime.getRuntime().availableProcessors(); i > 0; i--) {
             trial.startWorker();
         }

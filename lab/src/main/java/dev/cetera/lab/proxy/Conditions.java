@@ -6,18 +6,19 @@ package dev.cetera.lab.proxy;
 /// @param jitterNanos    and at most this much longer; pieces of a connection keep their order
 /// @param bytesPerSecond at most, on each connection
 /// @param snapshotBytes  a connection that carries a snapshot is reset after so many bytes of it
-public record Conditions(Passage passage, long delayNanos, long jitterNanos, long bytesPerSecond, long snapshotBytes) {
+public record Conditions(
+        LinkState passage, long delayNanos, long jitterNanos, long bytesPerSecond, long snapshotBytes) {
     /// Nothing is wrong.
-    public static final Conditions FAIR = new Conditions(Passage.OPEN, 0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
+    public static final Conditions FAIR = new Conditions(LinkState.OPEN, 0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
 
     /// Nothing comes through, and nobody is told.
-    public static final Conditions SILENT = FAIR.with(Passage.SILENT);
+    public static final Conditions SILENT = FAIR.with(LinkState.SILENT);
 
     /// Connections are reset, those that there are and those to come.
-    public static final Conditions REFUSED = FAIR.with(Passage.REFUSED);
+    public static final Conditions REFUSED = FAIR.with(LinkState.REFUSED);
 
     /// Whether bytes get through.
-    public enum Passage {
+    public enum LinkState {
         OPEN,
         SILENT,
         REFUSED
@@ -31,7 +32,7 @@ public record Conditions(Passage passage, long delayNanos, long jitterNanos, lon
         }
     }
 
-    public Conditions with(Passage newPassage) {
+    public Conditions with(LinkState newPassage) {
         return new Conditions(newPassage, delayNanos, jitterNanos, bytesPerSecond, snapshotBytes);
     }
 

@@ -27,7 +27,7 @@ public final class Network implements AutoCloseable {
     private final Map<Pair, Conditions> conditions = new HashMap<>();
     /// Shared, the rest is guarded: looked up for each piece that passes.
     private final Map<String, String> names = new ConcurrentHashMap<>();
-    private final Set<Line> lines = new HashSet<>();
+    private final Set<ProxyConnection> lines = new HashSet<>();
     private final List<Proxy> proxies = new ArrayList<>();
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
     private int broken;
@@ -38,7 +38,7 @@ public final class Network implements AutoCloseable {
     }
 
     /// Lets whoever connects to `entrance` speak to the server `to`, at `port` of the loopback address. Each
-    /// connection's first bytes are to say who it is ([Sniffer]).
+    /// connection's first bytes are to say who it is ([PeerRequestInspector]).
     public synchronized Proxy peers(String to, ServerSocket entrance, int port) {
         return proxy(SOMEBODY, to, entrance, port);
     }
@@ -57,15 +57,15 @@ public final class Network implements AutoCloseable {
 
     /// From now on, for connections that there are, too.
     public void set(String from, String to, Conditions now) {
-        List<Line> doomed = List.of();
+        List<ProxyConnection> doomed = List.of();
         synchronized (this) {
             conditions.put(new Pair(from, to), now);
             notifyAll();
-            if (now.passage() == Conditions.Passage.REFUSED) {
+            if (now.passage() == Conditions.LinkState.REFUSED) {
                 doomed = between(from, to);
             }
         }
-        doomed.forEach(Line::reset);
+        doomed.forEach(ProxyConnection::reset);
     }
 
     /// In both directions.
@@ -82,15 +82,17 @@ public final class Network implements AutoCloseable {
 
     /// Resets the connections that there are between the two, whoever made them. What was held back is lost.
     public void reset(String one, String other) {
-        List<Line> doomed;
+        List<ProxyConnection> doomed;
         synchronized (this) {
             doomed = between(one, other);
         }
-        doomed.forEach(Line::reset);
+        doomed.forEach(ProxyConnection::reset);
     }
 
-    private List<Line> between(String one, String other) {
-        return lines.stream().filter(line -> line.isBetween(one, other)).toList();
+    private List<ProxyConnection> between(String one, String other) {
+        return lines.stream()
+                .filter(proxyConnection -> proxyConnection.isBetween(one, other))
+                .toList();
     }
 
     /// Snapshots that were begun to be sent to `to`, so far.
@@ -122,11 +124,11 @@ public final class Network implements AutoCloseable {
     }
 
     /// Waits while nothing gets through. Gives back what holds then.
-    synchronized Conditions awaitOpen(Line line, Way way) throws InterruptedException {
-        Conditions now = now(way.from(), way.to());
-        while (now.passage() == Conditions.Passage.SILENT && !line.ended()) {
+    synchronized Conditions awaitOpen(ProxyConnection proxyConnection, Pipe pipe) throws InterruptedException {
+        Conditions now = now(pipe.from(), pipe.to());
+        while (now.passage() == Conditions.LinkState.SILENT && !proxyConnection.ended()) {
             wait();
-            now = now(way.from(), way.to());
+            now = now(pipe.from(), pipe.to());
         }
         return now;
     }
@@ -144,12 +146,12 @@ public final class Network implements AutoCloseable {
         broken++;
     }
 
-    synchronized void begun(Line line) {
-        lines.add(line);
+    synchronized void begun(ProxyConnection proxyConnection) {
+        lines.add(proxyConnection);
     }
 
-    synchronized void ended(Line line) {
-        lines.remove(line);
+    synchronized void ended(ProxyConnection proxyConnection) {
+        lines.remove(proxyConnection);
         notifyAll();
     }
 
@@ -157,7 +159,7 @@ public final class Network implements AutoCloseable {
     @Override
     public void close() throws IOException {
         List<Proxy> doors;
-        List<Line> left;
+        List<ProxyConnection> left;
         synchronized (this) {
             doors = List.copyOf(proxies);
         }
@@ -167,6 +169,6 @@ public final class Network implements AutoCloseable {
         synchronized (this) {
             left = List.copyOf(lines);
         }
-        left.forEach(Line::reset);
+        left.forEach(ProxyConnection::reset);
     }
 }

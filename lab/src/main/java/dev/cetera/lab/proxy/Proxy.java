@@ -45,17 +45,17 @@ public final class Proxy implements AutoCloseable {
     }
 
     private void connect(Socket caller) {
-        if (network.now(from, to).passage() == Conditions.Passage.REFUSED) {
-            Line.reset(caller);
+        if (network.now(from, to).passage() == Conditions.LinkState.REFUSED) {
+            ProxyConnection.reset(caller);
             return;
         }
         try {
             caller.setTcpNoDelay(true);
             var callee = new Socket(InetAddress.getLoopbackAddress(), port);
             callee.setTcpNoDelay(true);
-            new Line(network, from, to, caller, callee).begin();
+            new ProxyConnection(network, from, to, caller, callee).begin();
         } catch (IOException nobodyThere) {
-            Line.reset(caller);
+            ProxyConnection.reset(caller);
         }
     }
 

@@ -29,13 +29,13 @@ final class Backups {
     /// @param at when the client had all of it
     private record Saved(String member, long at, long revision) {}
 
-    private final Truth truth;
-    private final Timeline timeline;
+    private final ReferenceLog referenceLog;
+    private final EventQueue eventQueue;
     private final List<Saved> all = new ArrayList<>();
 
-    Backups(Truth truth, Timeline timeline) {
-        this.truth = truth;
-        this.timeline = timeline;
+    Backups(ReferenceLog referenceLog, EventQueue eventQueue) {
+        this.referenceLog = referenceLog;
+        this.eventQueue = eventQueue;
     }
 
     int count() {
@@ -47,7 +47,7 @@ final class Backups {
     /// @param saved with its checksum at the end
     void look(String member, ByteString saved) {
         var database = saved.substring(0, saved.size() - CHECKSUM_BYTES).toByteArray();
-        Truth.check(
+        ReferenceLog.check(
                 ByteString.copyFrom(sha256(database)).equals(saved.substring(database.length)),
                 () -> "the snapshot of " + member + " has another checksum");
         var disk = new FakeDisk(1);
@@ -58,13 +58,13 @@ final class Backups {
             long revision = store.view().revision();
             var everything = RangeQuery.between(new byte[] {0}, new byte[] {0});
             if (!(store.range(everything) instanceof Done<RangeResult>(var found))) {
-                throw Truth.broken("the snapshot of " + member + " has no keys to read");
+                throw ReferenceLog.broken("the snapshot of " + member + " has no keys to read");
             }
-            Truth.checkKeys(
+            ReferenceLog.checkKeys(
                     "the snapshot of " + member + " at revision " + revision,
-                    List.copyOf(truth.model().at(revision).values()),
+                    List.copyOf(referenceLog.model().at(revision).values()),
                     found);
-            all.add(new Saved(member, timeline.now(), revision));
+            all.add(new Saved(member, eventQueue.now(), revision));
         } catch (IOException damaged) {
             throw new UncheckedIOException("the snapshot of " + member + " can't be read", damaged);
         }
@@ -95,7 +95,7 @@ final class Backups {
                     .mapToLong(Backups::shown)
                     .max()
                     .orElse(0);
-            Truth.check(
+            ReferenceLog.check(
                     one.revision() >= shown,
                     () -> "the snapshot of " + one.member() + " ends with revision " + one.revision()
                             + ", and the member had shown " + shown + " before");

@@ -6,11 +6,11 @@ import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.workload.Profile;
-import dev.cetera.lab.workload.Stage;
+import dev.cetera.lab.workload.Scheduler;
 import dev.cetera.lab.workload.Workload;
-import dev.cetera.node.spi.Link;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Peers;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import java.io.IOException;
@@ -28,14 +28,14 @@ import java.util.stream.Collectors;
 /// nothing does, and within a bounded time all is as if nothing had happened. Confined to one thread.
 ///
 /// Clients are a [Workload], which asks the members through their gRPC services; the promises of a store are
-/// looked for in its history in the end ([Verdict]). Besides, [Invariants] hold all the time, and [Truth] says
-/// from the log alone what state and answers must be.
+/// looked for in its history in the end ([FinalChecks]). Besides, [Invariants] hold all the time, and [ReferenceLog]
+/// says from the log alone what state and answers must be.
 public final class ClusterSimulation {
     private static final int SHOWN_LINES = 150;
 
     /// How long clients go on in one of [#ONCE_CALM] runs when all troubles are over. That is nearly as long as the
     /// troubles take, and much more gets done in it.
-    private static final long CALM = 20 * Timeline.SECOND;
+    private static final long CALM = 20 * EventQueue.SECOND;
 
     private static final int ONCE_CALM = 3;
 
@@ -64,21 +64,21 @@ public final class ClusterSimulation {
     /// agree with the leader's.
     private final boolean refusesAsOld;
 
-    private final Timeline timeline = new Timeline();
+    private final EventQueue eventQueue = new EventQueue();
     private final Trace trace;
     private final List<Host> hosts = new ArrayList<>();
-    private final Truth truth = new Truth(new LogListener());
-    private final Saboteur saboteur;
+    private final ReferenceLog referenceLog = new ReferenceLog(new LogListener());
+    private final BugInjector bugInjector;
     private final Invariants invariants;
     private final Network network;
-    private final Gateways gateways;
+    private final SimEndpoints simEndpoints;
     private final Workload workload;
     private final ReadProbes probes;
-    private final Onlookers onlookers;
-    private final Troubles troubles;
-    private final Verdict verdict;
-    private final Habits habits;
-    private final Rot rot = new Rot();
+    private final WatchAuthProbes watchAuthProbes;
+    private final FaultSchedule faultSchedule;
+    private final FinalChecks finalChecks;
+    private final SimLimits simLimits;
+    private final BitFlips bitFlips = new BitFlips();
 
     /// Hosts that the log says are members.
     private final Set<Host> toRun = new HashSet<>();
@@ -87,29 +87,35 @@ public final class ClusterSimulation {
     private int configurations;
     private boolean leaving;
 
-    private ClusterSimulation(long seed, int members, Sabotage sabotage, Trace.Reader reader) {
+    private ClusterSimulation(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         this.founders = members == 3 && Math.floorMod(seed, WITH_ONE_MORE) == WITH_ONE_MORE - 1 ? 4 : members;
         this.lastIsLate = founders > 2 && Math.floorMod(seed, WITHOUT_ONE) == 1;
         this.random = new Random(seed);
-        this.trace = new Trace(timeline, reader);
-        this.habits = Habits.any(child());
+        this.trace = new Trace(eventQueue, reader);
+        this.simLimits = SimLimits.any(child());
         // Not the very first number, which is much the same for all small seeds.
         this.inStep = random.nextInt(ONCE_IN_STEP) == 0;
         this.refusesAsOld = random.nextBoolean();
-        this.saboteur = new Saboteur(sabotage);
-        this.invariants =
-                new Invariants(truth, timeline, trace, child(), Collections.unmodifiableList(hosts), new Moments());
-        this.network = new Network(timeline, trace, child(), new Wire());
-        this.gateways = new Gateways(timeline, trace, child());
-        this.workload = new Workload(new Clock(), gateways, profile(child()), child());
-        this.probes = new ReadProbes(timeline, trace, child(), hosts);
-        this.onlookers = new Onlookers(
-                timeline, child(), gateways, hosts, truth, habits.watchLimits().progressIntervalNanos());
-        this.verdict = new Verdict(truth, timeline, workload, gateways, hosts, habits);
-        this.troubles = new Troubles(new Scene(), network, gateways, truth, founders, timeline, trace, child());
-        workload.onSnapshot(verdict::snapshot);
-        workload.onSilence(verdict::silent);
-        gateways.escort(workload::asRoot);
+        this.bugInjector = new BugInjector(injectedBug);
+        this.invariants = new Invariants(
+                referenceLog, eventQueue, trace, child(), Collections.unmodifiableList(hosts), new CriticalPoints());
+        this.network = new Network(eventQueue, trace, child(), new Wire());
+        this.simEndpoints = new SimEndpoints(eventQueue, trace, child());
+        this.workload = new Workload(new Clock(), simEndpoints, profile(child()), child());
+        this.probes = new ReadProbes(eventQueue, trace, child(), hosts);
+        this.watchAuthProbes = new WatchAuthProbes(
+                eventQueue,
+                child(),
+                simEndpoints,
+                hosts,
+                referenceLog,
+                simLimits.watchLimits().progressIntervalNanos());
+        this.finalChecks = new FinalChecks(referenceLog, eventQueue, workload, simEndpoints, hosts, simLimits);
+        this.faultSchedule = new FaultSchedule(
+                new FaultTarget(), network, simEndpoints, referenceLog, founders, eventQueue, trace, child());
+        workload.onSnapshot(finalChecks::snapshot);
+        workload.onSilence(finalChecks::silent);
+        simEndpoints.escort(workload::asRoot);
     }
 
     private static Profile profile(Random random) {
@@ -127,19 +133,19 @@ public final class ClusterSimulation {
     /// @param members that found the cluster, at least 1; of three now and then one more
     /// @throws SimulationFailure when a promise is broken
     public static Report run(long seed, int members) {
-        return run(seed, members, Sabotage.NONE, Trace.Reader.NOBODY);
+        return run(seed, members, InjectedBug.NONE, Trace.Reader.NOBODY);
     }
 
     /// As above, with members that are broken on purpose, to see whether it would be noticed.
     ///
     /// @param reader shown all of the trace
-    static Report run(long seed, int members, Sabotage sabotage, Trace.Reader reader) {
-        var simulation = new ClusterSimulation(seed, members, sabotage, reader);
+    static Report run(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
+        var simulation = new ClusterSimulation(seed, members, injectedBug, reader);
         try {
             return simulation.run();
         } catch (Exception | Error failed) {
             throw new SimulationFailure(
-                    seed, members, all -> run(seed, members, sabotage, all), failed, simulation.remains());
+                    seed, members, all -> run(seed, members, injectedBug, all), failed, simulation.remains());
         } finally {
             simulation.hosts.forEach(Host::finishLongWork);
         }
@@ -153,9 +159,9 @@ public final class ClusterSimulation {
             var names = hosts.stream().map(Host::toString).toList();
             host.configure(config(host.name, initialCluster(names), Clustering.Beginning.FOUND));
             toRun.add(host);
-            long begins = random.nextInt(300) * Timeline.MILLISECOND;
+            long begins = random.nextInt(300) * EventQueue.MILLISECOND;
             if (!lastIsLate || host != hosts.getLast()) {
-                timeline.in(begins, host::start);
+                eventQueue.in(begins, host::start);
             }
         }
         if (lastIsLate) {
@@ -163,39 +169,40 @@ public final class ClusterSimulation {
         }
         workload.begin();
         probes.begin();
-        onlookers.begin();
+        watchAuthProbes.begin();
         if (random.nextBoolean()) {
-            timeline.runUntil(timeline.now() + 5 * Timeline.SECOND);
+            eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
         }
-        troubles.begin();
-        troubles.clearNames();
-        long end = timeline.now() + (10 + random.nextInt(30)) * Timeline.SECOND;
+        faultSchedule.begin();
+        faultSchedule.clearNames();
+        long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
         if (random.nextInt(ONCE_COMPACTED) == 0) {
-            compactAtOnce(end - (2 + random.nextInt(7)) * Timeline.SECOND);
+            compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
         if (random.nextInt(ONCE_LEGACY) == 0) {
-            new LegacyClients(timeline, trace, child(), hosts).askUntil(end);
+            new V2Clients(eventQueue, trace, child(), hosts).askUntil(end);
         }
-        timeline.runUntil(end);
+        eventQueue.runUntil(end);
         trace.add("all troubles are over");
-        troubles.end();
+        faultSchedule.end();
         // A rehearsal takes its time, too: no run has both.
         int ending = random.nextInt(ONCE_CALM);
-        verdict.pass(ending == 0 ? CALM : 0);
-        verdict.members().forEach(network::checkAddresses);
+        finalChecks.pass(ending == 0 ? CALM : 0);
+        finalChecks.members().forEach(network::checkAddresses);
         if (ending == 1) {
-            onlookers.watchNothing();
-            new Rehearsal(verdict, network, new Operators(gateways, timeline, trace), timeline).run();
+            watchAuthProbes.watchNothing();
+            new QuiescentScenarios(finalChecks, network, new Operators(simEndpoints, eventQueue, trace), eventQueue)
+                    .run();
         }
-        verdict.judge();
+        finalChecks.judge();
         if (ending == 2) {
-            new Contenders(verdict, gateways, truth, timeline).run();
+            new LockScenario(finalChecks, simEndpoints, referenceLog, eventQueue).run();
         }
-        verdict.findDamage();
+        finalChecks.findDamage();
         probes.end();
-        onlookers.end();
+        watchAuthProbes.end();
         leaving = true;
-        for (var host : verdict.members()) {
+        for (var host : finalChecks.members()) {
             host.engine().close();
         }
         return report();
@@ -203,20 +210,20 @@ public final class ClusterSimulation {
 
     /// The last founder is only started when another one is ready. They are a majority, and don't wait for him.
     private void serveWithoutLast() throws Exception {
-        troubles.putOff();
+        faultSchedule.putOff();
         var last = hosts.getLast();
-        verdict.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
+        finalChecks.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
                 ? null
                 : "nobody serves before " + last + " has come");
-        timeline.in(0, last::start);
+        eventQueue.in(0, last::start);
     }
 
     /// All compactions come within a second, and some members take long over them: who leaves one unfinished has no
     /// later one that makes up for it.
     private void compactAtOnce(long moment) {
         workload.compact(0);
-        timeline.at(moment, () -> workload.compact(20));
-        timeline.at(moment + Timeline.SECOND, () -> workload.compact(0));
+        eventQueue.at(moment, () -> workload.compact(20));
+        eventQueue.at(moment + EventQueue.SECOND, () -> workload.compact(0));
         for (var host : hosts) {
             if (random.nextBoolean()) {
                 host.dawdle();
@@ -231,28 +238,28 @@ public final class ClusterSimulation {
         counts.add("outcomes", "answered", total.answered())
                 .add("outcomes", "refused", total.refused())
                 .add("outcomes", "unknown", total.unknown())
-                .add("outcomes", "broken calls", gateways.broken());
-        troubles.happened().forEach((kind, count) -> counts.add("faults", kind.name(), count));
-        rot.outcomes().forEach((outcome, count) -> counts.add("rot", outcome.name(), count));
+                .add("outcomes", "broken calls", simEndpoints.broken());
+        faultSchedule.happened().forEach((kind, count) -> counts.add("faults", kind.name(), count));
+        bitFlips.outcomes().forEach((outcome, count) -> counts.add("rot", outcome.name(), count));
         counts.add("events", "crashes", crashes)
                 .add("events", "elections", invariants.elections())
                 .add("events", "snapshots", network.snapshots())
                 .add("events", "members changed", configurations - founders)
                 .add("events", "reads probed", probes.answered())
-                .add("events", "leases ended", truth.leasesRevoked());
+                .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add(
                 "events",
                 "waits for long work",
                 hosts.stream().mapToInt(Host::waits).sum());
-        verdict.count(counts);
+        finalChecks.count(counts);
         return counts.report(trace.hash());
     }
 
     /// What is left to look at after a failure.
-    private SimulationFailure.Remains remains() {
+    private SimulationFailure.Artifacts remains() {
         var disks = new TreeMap<String, FakeDisk>();
         hosts.forEach(host -> disks.put(host.name, host.disk()));
-        return new SimulationFailure.Remains(trace.last(SHOWN_LINES), history(), disks, trace.hash());
+        return new SimulationFailure.Artifacts(trace.last(SHOWN_LINES), history(), disks, trace.hash());
     }
 
     private History history() {
@@ -264,22 +271,22 @@ public final class ClusterSimulation {
     private Host found() {
         var name = "m" + (hosts.size() + 1);
         int drift = inStep ? 0 : random.nextInt(10_000) - 5_000;
-        var clock = new MemberClock(timeline, MemberClock.TRUE + drift);
+        var clock = new MemberClock(eventQueue, MemberClock.TRUE + drift);
         var host = new Host(
                 name,
                 config(name, initialCluster(List.of(name)), Clustering.Beginning.FOUND),
                 clock,
-                new Surrounding(),
+                new ClusterEnvironment(),
                 invariants,
-                saboteur::spoil,
-                habits,
-                rot,
-                timeline,
+                bugInjector::spoil,
+                simLimits,
+                bitFlips,
+                eventQueue,
                 trace,
                 child());
         hosts.add(host);
         network.add(host);
-        gateways.add(host);
+        simEndpoints.add(host);
         return host;
     }
 
@@ -300,21 +307,21 @@ public final class ClusterSimulation {
                         Host.TICK_MILLIS,
                         Host.ELECTION_TICKS,
                         true,
-                        habits.snapshotCount(),
+                        simLimits.snapshotCount(),
                         1,
                         1,
-                        habits.quotaBytes(),
+                        simLimits.quotaBytes(),
                         1_500_000)
                 .withClustering(Clustering.DEFAULTS
                         .withBeginning(beginning)
-                        .withPreVote(habits.preVote())
-                        .withChecks(false, habits.checkNanos()))
-                .withShrinking(Habits.SHRINKING);
+                        .withPreVote(simLimits.preVote())
+                        .withChecks(false, simLimits.checkNanos()))
+                .withShrinking(SimLimits.SHRINKING);
     }
 
     /// A member that comes later is told who the others are.
     private void startLater(Host host) {
-        timeline.in((200 + random.nextInt(3_000)) * Timeline.MILLISECOND, () -> {
+        eventQueue.in((200 + random.nextInt(3_000)) * EventQueue.MILLISECOND, () -> {
             if (leaving || host.isGone()) {
                 return;
             }
@@ -328,22 +335,22 @@ public final class ClusterSimulation {
     /// The members as the log has them, each with all its addresses.
     private String asAnnounced() {
         var all = new ArrayList<String>();
-        for (var urls : truth.peerUrls()) {
+        for (var urls : referenceLog.peerUrls()) {
             var host = network.at(urls.getFirst());
             urls.forEach(url -> all.add(host + "=" + url));
         }
         return String.join(",", all);
     }
 
-    private final class Surrounding implements Host.World {
+    private final class ClusterEnvironment implements Host.Environment {
         @Override
-        public Link link(Host host) {
+        public RaftTransport link(Host host) {
             return network.from(host);
         }
 
         @Override
-        public Peers peers(Host host) {
-            return new Questions(host, network);
+        public PeerClient peers(Host host) {
+            return new SimPeerClient(host, network);
         }
 
         @Override
@@ -351,11 +358,11 @@ public final class ClusterSimulation {
             try {
                 invariants.look(host);
                 probes.look(host);
-                onlookers.look(host);
-                verdict.look(host);
-                truth.applied(host.engine().appliedIndex());
+                watchAuthProbes.look(host);
+                finalChecks.look(host);
+                referenceLog.applied(host.engine().appliedIndex());
             } catch (MalformedException damaged) {
-                throw Truth.broken(host + " has a damaged log: " + damaged);
+                throw ReferenceLog.broken(host + " has a damaged log: " + damaged);
             }
         }
 
@@ -377,12 +384,12 @@ public final class ClusterSimulation {
 
         @Override
         public void serves(Host host) {
-            verdict.interrupted();
+            finalChecks.interrupted();
         }
 
         @Override
         public void stopped(Host host) {
-            gateways.to(host).stopped();
+            simEndpoints.to(host).stopped();
             if (!host.isGone()) {
                 crashes++;
                 startLater(host);
@@ -391,46 +398,46 @@ public final class ClusterSimulation {
 
         @Override
         public void lost(Host host) {
-            troubles.replace(host);
+            faultSchedule.replace(host);
         }
 
         @Override
         public AssertionError broken(String complaint) {
-            return Truth.broken(complaint);
+            return ReferenceLog.broken(complaint);
         }
     }
 
-    private final class Moments implements Invariants.Moments {
+    private final class CriticalPoints implements Invariants.CriticalPoints {
         @Override
         public void elected(Host leader) {
-            verdict.interrupted();
-            troubles.elected(leader);
+            finalChecks.interrupted();
+            faultSchedule.elected(leader);
         }
 
         @Override
         public void changesMembers(Host leader) {
-            troubles.changesMembers(leader);
+            faultSchedule.changesMembers(leader);
         }
 
         @Override
         public void stands(Host candidate) {
-            troubles.stands(candidate);
+            faultSchedule.stands(candidate);
         }
     }
 
-    private final class Clock implements Stage {
+    private final class Clock implements Scheduler {
         @Override
         public long now() {
-            return timeline.now();
+            return eventQueue.now();
         }
 
         @Override
         public void in(long delayNanos, Runnable what) {
-            timeline.in(delayNanos, what::run);
+            eventQueue.in(delayNanos, what::run);
         }
     }
 
-    private final class Scene implements Troubles.Scene {
+    private final class FaultTarget implements FaultSchedule.FaultTarget {
         @Override
         public List<Host> hosts() {
             return hosts;
@@ -453,9 +460,9 @@ public final class ClusterSimulation {
             try {
                 invariants.sent(from, message);
             } catch (MalformedException | IOException damaged) {
-                throw Truth.broken(from + " has a damaged log: " + damaged);
+                throw ReferenceLog.broken(from + " has a damaged log: " + damaged);
             }
-            return saboteur.leaving(refusesAsOld && from.isUp() ? asOfOld(from, message) : message);
+            return bugInjector.leaving(refusesAsOld && from.isUp() ? asOfOld(from, message) : message);
         }
 
         private static Message asOfOld(Host from, Message message) {
@@ -472,7 +479,7 @@ public final class ClusterSimulation {
 
         @Override
         public List<Message> echo(Message message) {
-            var echo = saboteur.echo(message);
+            var echo = bugInjector.echo(message);
             echo.forEach(invariants::arrived);
             return echo;
         }
@@ -484,12 +491,12 @@ public final class ClusterSimulation {
 
         @Override
         public void completing(Host to) {
-            verdict.interrupted();
-            troubles.completing(to);
+            finalChecks.interrupted();
+            faultSchedule.completing(to);
         }
     }
 
-    private final class LogListener implements Truth.Listener {
+    private final class LogListener implements ReferenceLog.Listener {
         @Override
         public void memberAdded(String peerUrl) {
             configurations++;
@@ -518,7 +525,7 @@ public final class ClusterSimulation {
             leader.soon(leader.life(), 0, () -> {
                 trace.add(leader.name, "is passed on the name of a removed member");
                 var attributes = new Member.Attributes("late", List.of("http://late:1"));
-                LegacyClients.passOn(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
+                V2Clients.passOn(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
             });
         }
 

@@ -29,7 +29,7 @@ public final class FileSimulation {
     private static final byte[] BUCKET = {'b'};
     private static final int PAGE = 1024;
     private static final BoltOptions OPTIONS =
-            BoltOptions.DEFAULTS.withPageSize(PAGE).withShrinking(Habits.SHRINKING);
+            BoltOptions.DEFAULTS.withPageSize(PAGE).withShrinking(SimLimits.SHRINKING);
 
     private static final int LIVES = 4;
     private static final int COMMITS = 8;
@@ -136,7 +136,7 @@ public final class FileSimulation {
     private Bolt open() throws IOException {
         var bolt = Bolt.open(disk, FILE, OPTIONS);
         var found = contents(bolt);
-        Truth.check(
+        ReferenceLog.check(
                 found.equals(committed) || found.equals(begun),
                 () -> "a backend file does not hold what was committed to it");
         committed = found;
@@ -204,7 +204,7 @@ public final class FileSimulation {
                 var _ = bolt.shrink();
             }
             long bytes = disk.size(FILE);
-            Truth.check(
+            ReferenceLog.check(
                     bytes >= image.size(),
                     () -> "a backend file is cut to " + bytes + " bytes while " + image.size() + " are read");
         }
@@ -214,7 +214,7 @@ public final class FileSimulation {
         begun = changed;
         tx.commit();
         committed = changed;
-        Truth.check(contents(bolt).equals(changed), () -> "a commit to a backend file has another outcome");
+        ReferenceLog.check(contents(bolt).equals(changed), () -> "a commit to a backend file has another outcome");
     }
 
     private static void put(BucketWriter bucket, SortedMap<Integer, Integer> model, int key, int value)
@@ -258,7 +258,8 @@ public final class FileSimulation {
             backend.consistentIndex(1);
             int before = backend.hash();
             backend.defragment();
-            Truth.check(backend.hash() == before, () -> "a backend file has lost something in a defragmentation");
+            ReferenceLog.check(
+                    backend.hash() == before, () -> "a backend file has lost something in a defragmentation");
         }
     }
 
@@ -267,17 +268,18 @@ public final class FileSimulation {
     private void checkPlace(Bolt bolt) throws IOException {
         try (var tx = bolt.write()) {
             var findings = tx.check();
-            Truth.check(findings.isEmpty(), () -> "a backend file is not sound: " + findings.getFirst());
+            ReferenceLog.check(findings.isEmpty(), () -> "a backend file is not sound: " + findings.getFirst());
         }
         long taken = bolt.size() / PAGE;
         long used = bolt.sizeInUse() / PAGE;
-        Truth.check(taken <= 2 * used + 64, () -> "a backend file has " + taken + " pages for " + used + " in use");
+        ReferenceLog.check(
+                taken <= 2 * used + 64, () -> "a backend file has " + taken + " pages for " + used + " in use");
         long bytes = disk.size(FILE);
-        Truth.check(
+        ReferenceLog.check(
                 bytes <= 2 * bolt.size() + (64 << 10),
                 () -> "a backend file of " + taken + " pages takes " + bytes + " bytes on the disk");
         var pages = ByteBuffer.wrap(disk.bytes(FILE)).order(ByteOrder.LITTLE_ENDIAN);
         long apart = Math.abs(pages.getLong(COMMIT_AT) - pages.getLong(PAGE + COMMIT_AT));
-        Truth.check(apart == 1, () -> "the meta pages of a backend file are " + apart + " commits apart");
+        ReferenceLog.check(apart == 1, () -> "the meta pages of a backend file are " + apart + " commits apart");
     }
 }

@@ -6,16 +6,16 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
-import dev.cetera.node.request.Desk;
+import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.runtime.CorruptionCheck;
-import dev.cetera.node.spi.Link;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Peers;
-import dev.cetera.node.spi.Surroundings;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Role;
 import dev.cetera.rpc.watch.WatchFeed;
-import dev.cetera.token.SimpleTokens;
-import dev.cetera.token.Tokens;
+import dev.cetera.token.SimpleTokenProvider;
+import dev.cetera.token.TokenProvider;
 import dev.cetera.wal.WalOptions;
 import io.grpc.HandlerRegistry;
 import java.io.IOException;
@@ -47,27 +47,27 @@ final class Host implements SimChannel.Target {
     static final int TICK_MILLIS = 100;
     static final int ELECTION_TICKS = 10;
 
-    private static final long TICK = TICK_MILLIS * Timeline.MILLISECOND;
-    private static final long COMMIT = 100 * Timeline.MILLISECOND;
+    private static final long TICK = TICK_MILLIS * EventQueue.MILLISECOND;
+    private static final long COMMIT = 100 * EventQueue.MILLISECOND;
 
     /// Access control is seldom on for longer than that.
-    private static final long TOKEN_TTL = 8 * Timeline.SECOND;
+    private static final long TOKEN_TTL = 8 * EventQueue.SECOND;
 
-    private static final long SWEEP = 500 * Timeline.MILLISECOND;
-    private static final long PURGE = 3 * Timeline.SECOND;
+    private static final long SWEEP = 500 * EventQueue.MILLISECOND;
+    private static final long PURGE = 3 * EventQueue.SECOND;
 
     /// By then a member that was killed works again.
-    private static final long WORKS_AGAIN = 5 * Timeline.SECOND;
+    private static final long WORKS_AGAIN = 5 * EventQueue.SECOND;
 
     private static final List<String> UNREADABLE = List.of(".wal", ".snap", "db");
     private static final Stage[] STAGES = Stage.values();
     private static final int WAL_SEGMENT_BYTES = 6_000;
 
     /// What a host needs to know of the world around it.
-    interface World {
-        Link link(Host host);
+    interface Environment {
+        RaftTransport link(Host host);
 
-        Peers peers(Host host);
+        PeerClient peers(Host host);
 
         /// A stage of its member was turned, or the member has begun.
         void turned(Host host) throws IOException;
@@ -91,8 +91,8 @@ final class Host implements SimChannel.Target {
 
     final String name;
     final MemberClock clock;
-    private final World world;
-    private final Timeline timeline;
+    private final Environment environment;
+    private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
 
@@ -104,10 +104,10 @@ final class Host implements SimChannel.Target {
     private @Nullable LogView log;
     private final LogView.Listener logListener;
     private final UnaryOperator<FakeDisk> spoiling;
-    private final Habits habits;
-    private final Rot rot;
-    private @Nullable Serving serving;
-    private Tokens tokens = Tokens.none();
+    private final SimLimits simLimits;
+    private final BitFlips bitFlips;
+    private @Nullable SimServices simServices;
+    private TokenProvider tokenProvider = TokenProvider.none();
 
     /// Stages that will be turned anyhow.
     private final Set<Stage> due = EnumSet.noneOf(Stage.class);
@@ -135,7 +135,7 @@ final class Host implements SimChannel.Target {
     private long losesPowerAt;
     private int crashInDefragmentation;
     private @Nullable String asked;
-    private @Nullable Strand strand;
+    private @Nullable SimThread simThread;
     private int waits;
     private long capacity = Long.MAX_VALUE;
 
@@ -163,28 +163,28 @@ final class Host implements SimChannel.Target {
             String name,
             Function<String, MemberConfig> config,
             MemberClock clock,
-            World world,
+            Environment environment,
             LogView.Listener logListener,
             UnaryOperator<FakeDisk> spoiling,
-            Habits habits,
-            Rot rot,
-            Timeline timeline,
+            SimLimits simLimits,
+            BitFlips bitFlips,
+            EventQueue eventQueue,
             Trace trace,
             Random random) {
         this.name = name;
         this.config = config;
         this.spoiling = spoiling;
-        this.habits = habits;
-        this.rot = rot;
+        this.simLimits = simLimits;
+        this.bitFlips = bitFlips;
         this.clock = clock;
-        this.world = world;
+        this.environment = environment;
         this.logListener = logListener;
-        this.timeline = timeline;
+        this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
         this.disk = spoiling.apply(new FakeDisk(random.nextLong()));
-        if (habits.smallPages()) {
-            Habits.putSmallPages(disk);
+        if (simLimits.smallPages()) {
+            SimLimits.putSmallPages(disk);
         }
     }
 
@@ -219,7 +219,7 @@ final class Host implements SimChannel.Target {
     }
 
     boolean isPaused() {
-        return timeline.now() < pausedUntil;
+        return eventQueue.now() < pausedUntil;
     }
 
     /// Until then something of it was held up by a pause; 0 if nothing ever was.
@@ -255,21 +255,21 @@ final class Host implements SimChannel.Target {
     /// Null where no member serves clients.
     @Override
     public @Nullable HandlerRegistry services() {
-        return published && serving != null ? serving.services() : null;
+        return published && simServices != null ? simServices.services() : null;
     }
 
     /// As its clients' requests are answered.
-    Desk desk() {
-        return Objects.requireNonNull(serving).desk();
+    LocalNode desk() {
+        return Objects.requireNonNull(simServices).desk();
     }
 
-    Serving serving() {
-        return Objects.requireNonNull(serving);
+    SimServices serving() {
+        return Objects.requireNonNull(simServices);
     }
 
     /// Whether the member takes a token for good.
     boolean takes(String token) {
-        return tokens.read(token) != null;
+        return tokenProvider.read(token) != null;
     }
 
     /// What others are told of a hash of its keys.
@@ -293,9 +293,9 @@ final class Host implements SimChannel.Target {
     /// Has it looked at now.
     void look() {
         try {
-            world.turned(this);
+            environment.turned(this);
         } catch (IOException damaged) {
-            throw world.broken(name + " has files that can't be read: " + damaged);
+            throw environment.broken(name + " has files that can't be read: " + damaged);
         }
     }
 
@@ -328,19 +328,19 @@ final class Host implements SimChannel.Target {
         int born = life;
         trace.add(name, "starts");
         // Ends raise that number, too: at every second start.
-        if (life % 4 == 3 && world.remembers(this)) {
+        if (life % 4 == 3 && environment.remembers(this)) {
             tryEmptyDisk();
         }
-        tokens = noTokensYet();
-        var around = around(world.link(this), world.peers(this), tokens)
-                .withReading(task -> soon(born, random.nextInt(300) * Timeline.MICROSECOND, task::run))
+        tokenProvider = noTokensYet();
+        var around = around(environment.link(this), environment.peers(this), tokenProvider)
+                .withReading(task -> soon(born, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
                 .withContinueSoon(() -> soon(
                         born,
-                        (dawdles ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20)) * Timeline.MILLISECOND,
+                        (dawdles ? 300 + random.nextInt(2_000) : 5 + random.nextInt(20)) * EventQueue.MILLISECOND,
                         () -> engine().compactMore()))
                 .withPublished(() -> {
                     published = true;
-                    world.serves(this);
+                    environment.serves(this);
                 })
                 .withRemoved(() -> soon(born, 0, this::leave));
         failing = false;
@@ -363,13 +363,13 @@ final class Host implements SimChannel.Target {
             return false;
         }
         if (rotten != null) {
-            rot.cameTo(Rot.Outcome.HARMLESS);
+            bitFlips.cameTo(BitFlips.Outcome.HARMLESS);
             rotten = null;
         }
         checkReceived(files, opened.machine().backend().committedIndex());
         engine = opened;
         memberId = opened.memberId();
-        serving = Serving.of(opened, feed, habits, clock, new Elsewhere(born));
+        simServices = SimServices.of(opened, feed, simLimits, clock, new Executors(born));
         log = new LogView(disk, LOG, logListener);
         every(TICK, Engine::tick);
         every(COMMIT, Engine::commit);
@@ -381,13 +381,13 @@ final class Host implements SimChannel.Target {
             every(checkNanos, _ -> check.round());
         }
         wake();
-        world.turned(this);
+        environment.turned(this);
         return true;
     }
 
     /// As if its disk had been lost, and with it all that it has promised; nothing of that remains.
     private void tryEmptyDisk() throws IOException {
-        var around = Surroundings.of(clock, Link.NONE, world.peers(this), 0, this::failed);
+        var around = NodeEnvironment.of(clock, RaftTransport.NONE, environment.peers(this), 0, this::failed);
         Engine begun;
         try {
             begun = Engine.open(new FakeDisk(0), config(), _ -> {}, around);
@@ -395,7 +395,7 @@ final class Host implements SimChannel.Target {
             return; // as it must
         }
         begun.close();
-        throw world.broken(name + " has lost its disk, and begins again as if it had never run");
+        throw environment.broken(name + " has lost its disk, and begins again as if it had never run");
     }
 
     private List<String> snapshotFiles() throws IOException {
@@ -416,33 +416,33 @@ final class Host implements SimChannel.Target {
             var index = file.substring(0, 16);
             if (Long.parseLong(index, 16) > contained
                     && now.stream().anyMatch(other -> other.endsWith("-" + index + ".snap"))) {
-                throw world.broken(name + " has deleted " + file + " and kept its snapshot: " + now);
+                throw environment.broken(name + " has deleted " + file + " and kept its snapshot: " + now);
             }
         }
     }
 
-    private Tokens noTokensYet() {
-        var simple = new SimpleTokens(TOKEN_TTL, clock::nanos, new Random(31L * life + name.hashCode()));
-        return new JudgedTokens(name, simple, TOKEN_TTL, clock::nanos);
+    private TokenProvider noTokensYet() {
+        var simple = new SimpleTokenProvider(TOKEN_TTL, clock::nanos, new Random(31L * life + name.hashCode()));
+        return new CheckedTokenProvider(name, simple, TOKEN_TTL, clock::nanos);
     }
 
-    private Surroundings around(Link link, Peers peers, Tokens noTokens) {
-        return Surroundings.of(clock, link, peers, random.nextLong(), this::failed)
+    private NodeEnvironment around(RaftTransport transport, PeerClient peerClient, TokenProvider noTokens) {
+        return NodeEnvironment.of(clock, transport, peerClient, random.nextLong(), this::failed)
                 .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
-                .withLogLimits(habits.logLimits())
-                .withSizes(habits.sizes())
-                .withHashing(PlainHashing.INSTANCE)
+                .withLogLimits(simLimits.logLimits())
+                .withSizes(simLimits.sizes())
+                .withHashing(PlainPasswordHasher.INSTANCE)
                 .withTokens(noTokens);
     }
 
     private void condemn(Throwable refused, Path file) {
         trace.add(name, "does not start:", String.valueOf(refused.getMessage()));
-        if (!Rot.names(refused, file)) {
-            throw world.broken(name + " does not name " + file + ", which is damaged: " + refused);
+        if (!BitFlips.names(refused, file)) {
+            throw environment.broken(name + " does not name " + file + ", which is damaged: " + refused);
         }
-        rot.cameTo(Rot.Outcome.REFUSED);
+        bitFlips.cameTo(BitFlips.Outcome.REFUSED);
         gone = true;
-        world.lost(this);
+        environment.lost(this);
     }
 
     /// The member is gone, and what was not synced with it.
@@ -461,20 +461,20 @@ final class Host implements SimChannel.Target {
 
     private void end() {
         engine = null;
-        serving = null;
+        simServices = null;
         log = null;
         life++;
         faultAt = Long.MAX_VALUE;
-        world.stopped(this);
+        environment.stopped(this);
         finishLongWork();
     }
 
     /// What has a thread of its own ends with its member.
     void finishLongWork() {
-        if (strand != null) {
-            waits += strand.waits();
-            strand.finish();
-            strand = null;
+        if (simThread != null) {
+            waits += simThread.waits();
+            simThread.finish();
+            simThread = null;
         }
     }
 
@@ -490,33 +490,33 @@ final class Host implements SimChannel.Target {
         leaving.refuseAll();
         serving().watching().end();
         gone = true;
-        var working = strand;
-        strand = null;
+        var working = simThread;
+        simThread = null;
         end();
         try {
             leaving.close();
         } catch (IOException | SimulatedCrash failed) {
             trace.add(name, "fails as it leaves:", String.valueOf(failed.getMessage()));
         }
-        strand = working;
+        simThread = working;
         finishLongWork();
     }
 
     private void failed(Throwable why) {
-        Strand.here();
+        SimThread.here();
         switch (why) {
             case SimulatedCrash crash -> throw crash;
             case IOException broken -> {
                 failing = true;
                 int born = life;
-                timeline.in(0, () -> {
+                eventQueue.in(0, () -> {
                     if (born == life && engine != null) {
                         stopped(broken);
                     }
                 });
             }
             default -> {
-                var broken = world.broken(name + " can't go on: " + why);
+                var broken = environment.broken(name + " can't go on: " + why);
                 broken.initCause(why);
                 throw broken;
             }
@@ -529,7 +529,7 @@ final class Host implements SimChannel.Target {
         boolean joins = config().clustering().beginning() == Clustering.Beginning.JOIN;
         boolean mayBe = isInjected(why) || (why instanceof StartException && joins) || disk.operations() >= faultAt;
         if (!mayBe) {
-            var broken = world.broken(name + " stops, and its disk is well: " + why);
+            var broken = environment.broken(name + " stops, and its disk is well: " + why);
             broken.initCause(why);
             throw broken;
         }
@@ -540,14 +540,14 @@ final class Host implements SimChannel.Target {
         } else {
             kill();
             if (later) {
-                losesPowerAt = timeline.now() + WORKS_AGAIN;
-                timeline.at(losesPowerAt, this::losePowerAsPlanned);
+                losesPowerAt = eventQueue.now() + WORKS_AGAIN;
+                eventQueue.at(losesPowerAt, this::losePowerAsPlanned);
             }
         }
     }
 
     private void losePowerAsPlanned() {
-        if (engine != null && timeline.now() == losesPowerAt) {
+        if (engine != null && eventQueue.now() == losesPowerAt) {
             losePower();
         }
     }
@@ -568,10 +568,10 @@ final class Host implements SimChannel.Target {
     /// What a failed sync should have made durable nobody knows: the member must not go on as if it did. Where
     /// the sync failed in long work, that is about to say so.
     private void checkSyncs() {
-        if (!failing && engine != null && strand == null) {
+        if (!failing && engine != null && simThread == null) {
             for (var path : disk.failedSyncs()) {
                 if (path.startsWith(LOG) || path.endsWith("db")) {
-                    throw world.broken(name + " goes on after a failed sync of " + path);
+                    throw environment.broken(name + " goes on after a failed sync of " + path);
                 }
             }
         }
@@ -582,25 +582,25 @@ final class Host implements SimChannel.Target {
     /// Nothing of it moves for a while; then everything does that should have moved.
     void pause(long nanos) {
         trace.add(name, "is paused");
-        pausedUntil = timeline.now() + nanos;
+        pausedUntil = eventQueue.now() + nanos;
         heldUntil = Math.max(heldUntil, pausedUntil);
     }
 
     /// Its log's disk takes nothing for a while.
     void stick(long nanos) {
         trace.add(name, "has a stuck disk");
-        stuckUntil = timeline.now() + nanos;
+        stuckUntil = eventQueue.now() + nanos;
     }
 
     void slowDown(long nanos) {
         trace.add(name, "has a slow disk");
-        slowUntil = timeline.now() + nanos;
+        slowUntil = eventQueue.now() + nanos;
     }
 
     /// It applies nothing for a while, as when one entry takes long.
     void keepBusy(long nanos) {
         trace.add(name, "is busy");
-        busyUntil = timeline.now() + nanos;
+        busyUntil = eventQueue.now() + nanos;
     }
 
     /// Its compactions take long until all troubles are over.
@@ -630,19 +630,19 @@ final class Host implements SimChannel.Target {
         capacity = disk.usedBytes() + (random.nextInt(3) << 12);
         disk.limitCapacity(capacity);
         wasFull = true;
-        timeline.in(nanos, this::free);
+        eventQueue.in(nanos, this::free);
     }
 
     /// Long answers take all the room that the member has for them, for a while.
     void crowd(long nanos) {
         trace.add(name, "has no room for long answers");
-        var room = engine().machine().room();
+        var budget = engine().machine().room();
         long all = 0;
         for (long some = 1L << 40; some > 0; some >>= 1) {
-            all += room.tryTake(some) ? some : 0;
+            all += budget.tryTake(some) ? some : 0;
         }
         long taken = all;
-        timeline.in(nanos, () -> room.giveBack(taken));
+        eventQueue.in(nanos, () -> budget.giveBack(taken));
     }
 
     private void free() {
@@ -660,7 +660,7 @@ final class Host implements SimChannel.Target {
     /// Loses its power, and a bit of its log or a snapshot turns over.
     void rot() throws IOException {
         losePower();
-        rotten = Rot.inLogOrSnapshot(disk, random);
+        rotten = BitFlips.inLogOrSnapshot(disk, random);
         if (rotten != null) {
             trace.add(name, "has a bit turned over in", rotten.toString());
         }
@@ -668,11 +668,12 @@ final class Host implements SimChannel.Target {
 
     /// As if a bit of its database had turned over; nothing of that remains.
     void tryRottenDatabase() throws IOException {
-        rot.tryDatabase(
+        bitFlips.tryDatabase(
                 name,
                 disk,
                 random,
-                copy -> Engine.open(copy, config(), _ -> {}, around(Link.NONE, Peers.NONE, noTokensYet())));
+                copy -> Engine.open(
+                        copy, config(), _ -> {}, around(RaftTransport.NONE, PeerClient.NONE, noTokensYet())));
     }
 
     /// From now on others take its keys for different ones.
@@ -695,10 +696,10 @@ final class Host implements SimChannel.Target {
         if (engine != null && faultAt != Long.MAX_VALUE) {
             kill(); // goes on with a disk that has no fault waiting
         }
-        pausedUntil = Math.min(pausedUntil, timeline.now());
-        stuckUntil = Math.min(stuckUntil, timeline.now());
-        slowUntil = Math.min(slowUntil, timeline.now());
-        busyUntil = Math.min(busyUntil, timeline.now());
+        pausedUntil = Math.min(pausedUntil, eventQueue.now());
+        stuckUntil = Math.min(stuckUntil, eventQueue.now());
+        slowUntil = Math.min(slowUntil, eventQueue.now());
+        busyUntil = Math.min(busyUntil, eventQueue.now());
         dawdles = false;
     }
 
@@ -711,8 +712,8 @@ final class Host implements SimChannel.Target {
 
     /// Lets something happen in this life of the member, or never; later, where the member is paused then.
     @Override
-    public void soon(int born, long delayNanos, Timeline.Happening what) {
-        timeline.in(
+    public void soon(int born, long delayNanos, EventQueue.Action what) {
+        eventQueue.in(
                 delayNanos,
                 () -> happen(born, () -> {
                     what.happen();
@@ -725,7 +726,7 @@ final class Host implements SimChannel.Target {
     /// Lets something happen to the member at once, as [#soon] does.
     ///
     /// @return false when that life is over, or ends by it; then it may not have happened at all
-    boolean now(int born, Timeline.Happening what) throws Exception {
+    boolean now(int born, EventQueue.Action what) throws Exception {
         happen(born, () -> {
             what.happen();
             wake();
@@ -733,12 +734,12 @@ final class Host implements SimChannel.Target {
         return born == life && engine != null;
     }
 
-    private void happen(int born, Timeline.Happening what) throws Exception {
+    private void happen(int born, EventQueue.Action what) throws Exception {
         if (born != life || engine == null) {
             return;
         }
         if (isPaused()) {
-            timeline.at(pausedUntil, () -> happen(born, what));
+            eventQueue.at(pausedUntil, () -> happen(born, what));
             return;
         }
         try {
@@ -751,24 +752,24 @@ final class Host implements SimChannel.Target {
     }
 
     @FunctionalInterface
-    private interface Duty {
+    private interface PeriodicTask {
         void call(Engine engine);
     }
 
     /// A duty that a pause only puts off: those that were missed all come at once. Members whose clocks are true do
     /// theirs in the same moments.
-    private void every(long ownNanos, Duty duty) {
+    private void every(long ownNanos, PeriodicTask periodicTask) {
         long period = clock.trueNanos(ownNanos);
-        long first = clock.isTrue() ? period - timeline.now() % period : random.nextLong(period);
-        next(life, timeline.now() + first, period, duty);
+        long first = clock.isTrue() ? period - eventQueue.now() % period : random.nextLong(period);
+        next(life, eventQueue.now() + first, period, periodicTask);
     }
 
-    private void next(int born, long moment, long period, Duty duty) {
-        timeline.at(
+    private void next(int born, long moment, long period, PeriodicTask periodicTask) {
+        eventQueue.at(
                 moment,
                 () -> happen(born, () -> {
-                    next(born, moment + period, period, duty);
-                    duty.call(engine());
+                    next(born, moment + period, period, periodicTask);
+                    periodicTask.call(engine());
                     wake();
                 }));
     }
@@ -783,8 +784,8 @@ final class Host implements SimChannel.Target {
     private void wake(Stage stage) {
         if (due.add(stage)) {
             int born = life;
-            long standsStill = Math.max(0, standsUntil(stage) - timeline.now());
-            timeline.in(standsStill + delay(stage), () -> happen(born, () -> turn(stage)));
+            long standsStill = Math.max(0, standsUntil(stage) - eventQueue.now());
+            eventQueue.in(standsStill + delay(stage), () -> happen(born, () -> turn(stage)));
         }
     }
 
@@ -798,25 +799,25 @@ final class Host implements SimChannel.Target {
 
     private long delay(Stage stage) {
         return switch (stage) {
-            case RAFT -> random.nextInt(300) * Timeline.MICROSECOND;
-            case APPLY, WATCH -> random.nextInt(random.nextInt(20) == 0 ? 50_000 : 500) * Timeline.MICROSECOND;
+            case RAFT -> random.nextInt(300) * EventQueue.MICROSECOND;
+            case APPLY, WATCH -> random.nextInt(random.nextInt(20) == 0 ? 50_000 : 500) * EventQueue.MICROSECOND;
             case WAL, BOLT -> {
-                long usual = (100 + random.nextInt(stage == Stage.WAL ? 4_000 : 20_000)) * Timeline.MICROSECOND;
-                yield timeline.now() < slowUntil ? usual * 50 : usual;
+                long usual = (100 + random.nextInt(stage == Stage.WAL ? 4_000 : 20_000)) * EventQueue.MICROSECOND;
+                yield eventQueue.now() < slowUntil ? usual * 50 : usual;
             }
         };
     }
 
     private void turn(Stage stage) throws Exception {
         due.remove(stage);
-        if (timeline.now() < standsUntil(stage)) {
+        if (eventQueue.now() < standsUntil(stage)) {
             wake();
         } else if (work(stage)) {
             if (stage == Stage.WATCH) {
                 wake(stage);
             } else {
                 led |= leads();
-                world.turned(this);
+                environment.turned(this);
                 wake();
             }
         }
@@ -833,12 +834,12 @@ final class Host implements SimChannel.Target {
     }
 
     /// Other threads of a member, for what may take long.
-    private final class Elsewhere implements Serving.Elsewhere {
+    private final class Executors implements SimServices.Executors {
         private final int born;
 
         /// It has a thread of its own: others meet its locks.
         private void defragment(Runnable task) {
-            if (strand != null) {
+            if (simThread != null) {
                 task.run(); // waits for the one that is under way
                 return;
             }
@@ -846,23 +847,23 @@ final class Host implements SimChannel.Target {
                 failSoon(Fault.CRASH, crashInDefragmentation);
                 crashInDefragmentation = 0;
             }
-            var begun = new Strand(task);
-            strand = begun;
+            var begun = new SimThread(task);
+            simThread = begun;
             stepLater(begun);
         }
 
-        private void stepLater(Strand begun) {
-            soon(born, (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * Timeline.MICROSECOND, () -> {
+        private void stepLater(SimThread begun) {
+            soon(born, (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND, () -> {
                 if (step(begun)) {
                     stepLater(begun);
                 } else {
                     waits += begun.waits();
-                    strand = null;
+                    simThread = null;
                 }
             });
         }
 
-        private static boolean step(Strand begun) throws Exception {
+        private static boolean step(SimThread begun) throws Exception {
             try {
                 return begun.step();
             } catch (Exception | Error thrown) {
@@ -872,21 +873,24 @@ final class Host implements SimChannel.Target {
             }
         }
 
-        Elsewhere(int born) {
+        Executors(int born) {
             this.born = born;
         }
 
         @Override
         public void run(Runnable task) {
-            Strand.here();
+            SimThread.here();
             boolean defragments = "Defragment".equals(asked);
-            soon(born, (50 + random.nextInt(random.nextInt(10) == 0 ? 200_000 : 2_000)) * Timeline.MICROSECOND, () -> {
-                if (defragments) {
-                    defragment(task);
-                } else {
-                    task.run();
-                }
-            });
+            soon(
+                    born,
+                    (50 + random.nextInt(random.nextInt(10) == 0 ? 200_000 : 2_000)) * EventQueue.MICROSECOND,
+                    () -> {
+                        if (defragments) {
+                            defragment(task);
+                        } else {
+                            task.run();
+                        }
+                    });
         }
 
         @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// on the disks, and from what the members say of themselves. Confined.
 final class Invariants implements LogView.Listener {
     /// Told of moments in which a trouble does more harm than in others.
-    interface Moments {
+    interface CriticalPoints {
         /// It begins to lead.
         void elected(Host leader);
 
@@ -32,17 +32,17 @@ final class Invariants implements LogView.Listener {
         void stands(Host candidate);
     }
 
-    private record Place(long index, long term) {}
+    private record LogPosition(long index, long term) {}
 
     private record Content(Entry entry, long previousTerm, long firstSeen) {}
 
-    private record Ballot(long voter, long term) {}
+    private record Vote(long voter, long term) {}
 
     /// The last promise of a member to have an entry.
-    private record Promise(long term, Entry entry) {}
+    private record Acknowledgement(long term, Entry entry) {}
 
     /// How far one life of a member was looked at.
-    private static final class Seen {
+    private static final class CheckedPrefix {
         final int life;
         long checked;
         long applied;
@@ -59,27 +59,27 @@ final class Invariants implements LogView.Listener {
 
         long waitsSince;
 
-        Seen(int life) {
+        CheckedPrefix(int life) {
             this.life = life;
         }
     }
 
     /// A leader looks once in an election timeout whether it has heard of a quorum since the last time; a bit more
     /// is for the time that a message waits.
-    private static final long HEARD_WITHIN = (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * Timeline.MILLISECOND;
+    private static final long HEARD_WITHIN = (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
-    private final Truth truth;
-    private final Timeline timeline;
+    private final ReferenceLog referenceLog;
+    private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
     private final Collection<Host> hosts;
-    private final Moments moments;
+    private final CriticalPoints criticalPoints;
     private final Map<Long, Long> leaders = new HashMap<>();
-    private final Map<Ballot, Long> votes = new HashMap<>();
+    private final Map<Vote, Long> votes = new HashMap<>();
     private final Map<Long, Long> lastVoted = new HashMap<>();
-    private final Map<Long, Promise> promises = new HashMap<>();
-    private final Map<Place, Content> everywhere = new HashMap<>();
-    private final Map<Host, Seen> seen = new HashMap<>();
+    private final Map<Long, Acknowledgement> promises = new HashMap<>();
+    private final Map<LogPosition, Content> everywhere = new HashMap<>();
+    private final Map<Host, CheckedPrefix> seen = new HashMap<>();
 
     /// By member, when a message of each other one came in last.
     private final Map<Long, Map<Long, Long>> heard = new HashMap<>();
@@ -90,14 +90,20 @@ final class Invariants implements LogView.Listener {
     private long lastChange;
 
     /// @param hosts   all there are, also later
-    /// @param moments told of them
-    Invariants(Truth truth, Timeline timeline, Trace trace, Random random, Collection<Host> hosts, Moments moments) {
-        this.truth = truth;
-        this.timeline = timeline;
+    /// @param criticalPoints told of them
+    Invariants(
+            ReferenceLog referenceLog,
+            EventQueue eventQueue,
+            Trace trace,
+            Random random,
+            Collection<Host> hosts,
+            CriticalPoints criticalPoints) {
+        this.referenceLog = referenceLog;
+        this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
         this.hosts = hosts;
-        this.moments = moments;
+        this.criticalPoints = criticalPoints;
     }
 
     int elections() {
@@ -111,7 +117,7 @@ final class Invariants implements LogView.Listener {
 
     /// When an entry was first seen in a log, in true time.
     long firstSeen(Entry entry) {
-        return Objects.requireNonNull(everywhere.get(new Place(entry.index(), entry.term())))
+        return Objects.requireNonNull(everywhere.get(new LogPosition(entry.index(), entry.term())))
                 .firstSeen();
     }
 
@@ -121,7 +127,7 @@ final class Invariants implements LogView.Listener {
     void sent(Host host, Message message) throws IOException, MalformedException {
         switch (message) {
             case Message.VoteReply reply
-            when reply.granted() && reply.ballot() == Message.Ballot.VOTE ->
+            when reply.granted() && reply.ballot() == Message.VoteKind.VOTE ->
                 vote(host, reply.from(), reply.term(), reply.to());
             case Message.VoteRequest request -> {
                 if (request.campaign() != Message.Campaign.PRE_VOTE) {
@@ -154,7 +160,7 @@ final class Invariants implements LogView.Listener {
             }
             if (change.index() > lastChange) {
                 lastChange = change.index();
-                moments.changesMembers(host);
+                criticalPoints.changesMembers(host);
             }
         }
     }
@@ -169,22 +175,22 @@ final class Invariants implements LogView.Listener {
         if (!stands) {
             return; // it has waited for the disk, and its sender follows somebody by now
         }
-        long known = Math.min(status.commit(), truth.lastIndex());
+        long known = Math.min(status.commit(), referenceLog.lastIndex());
         for (long index = host.engine().appliedIndex() + 1; index <= known; index++) {
-            checkApplied(host, truth.entry(index), "stands for election in term " + request.term());
+            checkApplied(host, referenceLog.entry(index), "stands for election in term " + request.term());
         }
-        moments.stands(host);
+        criticalPoints.stands(host);
     }
 
     private static void checkApplied(Host host, @Nullable Entry waiting, String what) {
-        Truth.check(
+        ReferenceLog.check(
                 waiting == null || waiting.type() == EntryType.NORMAL,
                 () -> host + " " + what + ", and has not applied " + waiting);
     }
 
     /// A member takes a message in.
     void arrived(Message message) {
-        heard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), timeline.now());
+        heard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
     }
 
     /// What a member says that it has is in its log, unless a snapshot covers it, or a later leader's entries took
@@ -193,9 +199,9 @@ final class Invariants implements LogView.Listener {
         var log = host.log();
         var entry = log.entry(reply.index());
         if (entry != null) {
-            promises.put(reply.from(), new Promise(reply.term(), entry));
+            promises.put(reply.from(), new Acknowledgement(reply.term(), entry));
         } else {
-            Truth.check(
+            ReferenceLog.check(
                     reply.index() <= log.baseIndex() || log.hardState().term() > reply.term(),
                     () -> host + " has told its leader that it has entry " + reply.index() + " in term " + reply.term()
                             + ", and its log ends at " + log.lastIndex());
@@ -204,8 +210,8 @@ final class Invariants implements LogView.Listener {
 
     /// One vote a term, and nobody hears of it before it is in the log, or the promise of a later term.
     private void vote(Host host, long voter, long term, long candidate) throws IOException, MalformedException {
-        var before = votes.putIfAbsent(new Ballot(voter, term), candidate);
-        Truth.check(
+        var before = votes.putIfAbsent(new Vote(voter, term), candidate);
+        ReferenceLog.check(
                 before == null || before == candidate,
                 () -> Long.toHexString(voter) + " votes for " + Long.toHexString(candidate) + " in term " + term
                         + ", having voted for " + Long.toHexString(before));
@@ -213,7 +219,7 @@ final class Invariants implements LogView.Listener {
         if (host.isUp()) {
             host.log().follow();
             var now = host.log().hardState();
-            Truth.check(
+            ReferenceLog.check(
                     now.term() > term || (now.term() == term && now.vote() == candidate),
                     () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term
                             + ", and its log remembers " + now);
@@ -225,20 +231,20 @@ final class Invariants implements LogView.Listener {
     /// Two logs with an entry of the same index and term are the same up to there.
     @Override
     public void appended(Entry entry, long previousTerm) {
-        var content = new Content(entry, previousTerm, timeline.now());
-        var before = everywhere.putIfAbsent(new Place(entry.index(), entry.term()), content);
+        var content = new Content(entry, previousTerm, eventQueue.now());
+        var before = everywhere.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
         if (before == null) {
             return;
         }
-        Truth.check(
+        ReferenceLog.check(
                 before.entry().equals(entry),
                 () -> "two logs differ at index " + entry.index() + " and term " + entry.term() + ": " + entry + ", "
                         + before.entry());
         if (before.previousTerm() < 0) {
             everywhere.put(
-                    new Place(entry.index(), entry.term()), new Content(entry, previousTerm, before.firstSeen()));
+                    new LogPosition(entry.index(), entry.term()), new Content(entry, previousTerm, before.firstSeen()));
         } else {
-            Truth.check(
+            ReferenceLog.check(
                     previousTerm < 0 || previousTerm == before.previousTerm(),
                     () -> "two logs with " + entry + " differ before it: term " + previousTerm + ", "
                             + before.previousTerm());
@@ -249,7 +255,7 @@ final class Invariants implements LogView.Listener {
     public void promised(HardState before, HardState now) {
         boolean mayBe = now.term() > before.term()
                 || (now.term() == before.term() && (before.vote() == 0 || before.vote() == now.vote()));
-        Truth.check(
+        ReferenceLog.check(
                 mayBe && now.commit() >= before.commit(),
                 () -> "a member that remembered " + before + " now remembers " + now);
     }
@@ -259,10 +265,10 @@ final class Invariants implements LogView.Listener {
     private void checkVoters(Host host) {
         long index = host.engine().appliedIndex();
         var voters = host.engine().confState().voters();
-        Truth.check(
-                index > truth.lastIndex() || Set.copyOf(voters).equals(truth.membersAt(index)),
+        ReferenceLog.check(
+                index > referenceLog.lastIndex() || Set.copyOf(voters).equals(referenceLog.membersAt(index)),
                 () -> host + " starts at entry " + index + " with the voters " + voters + ", not "
-                        + truth.membersAt(index));
+                        + referenceLog.membersAt(index));
     }
 
     /// A member has started: what it told others before must be there.
@@ -271,19 +277,19 @@ final class Invariants implements LogView.Listener {
         var log = host.log();
         long term = log.hardState().term();
         long voted = lastVoted.getOrDefault(member, 0L);
-        Truth.check(term >= voted, () -> host + " voted in term " + voted + " and is in " + term + " now");
-        var candidate = votes.get(new Ballot(member, term));
+        ReferenceLog.check(term >= voted, () -> host + " voted in term " + voted + " and is in " + term + " now");
+        var candidate = votes.get(new Vote(member, term));
         if (candidate != null) {
-            Truth.check(
+            ReferenceLog.check(
                     log.hardState().vote() == candidate,
                     () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term + " and remembers "
                             + log.hardState());
         }
-        var promise = promises.get(member);
+        var acknowledgement = promises.get(member);
         // A later leader may have overwritten it; where there was none, it must be there.
-        if (promise != null && promise.term() == term) {
-            var entry = promise.entry();
-            Truth.check(
+        if (acknowledgement != null && acknowledgement.term() == term) {
+            var entry = acknowledgement.entry();
+            ReferenceLog.check(
                     entry.index() <= log.baseIndex() || entry.equals(log.entry(entry.index())),
                     () -> host + " has told its leader that it has " + entry + ", and has " + log.entry(entry.index())
                             + " there now");
@@ -298,7 +304,7 @@ final class Invariants implements LogView.Listener {
         log.follow();
         var now = seen.get(host);
         if (now == null || now.life != host.life()) {
-            now = new Seen(host.life());
+            now = new CheckedPrefix(host.life());
             seen.put(host, now);
             checkPromises(host);
             checkVoters(host);
@@ -310,20 +316,20 @@ final class Invariants implements LogView.Listener {
         long applied = host.engine().appliedIndex();
         if (applied != now.applied) {
             long before = now.applied;
-            Truth.check(applied > before, () -> host + " had applied " + before + ", and now " + applied);
+            ReferenceLog.check(applied > before, () -> host + " had applied " + before + ", and now " + applied);
             now.applied = applied;
             if (host.engine().machine().backend().consistentIndex() != applied) {
                 return; // the file holds more than what was applied again so far
             }
             if (random.nextInt(16) == 0) {
-                truth.checkAll(host, applied);
+                referenceLog.checkAll(host, applied);
             } else {
-                truth.checkQuickly(host, applied);
+                referenceLog.checkQuickly(host, applied);
             }
         }
     }
 
-    private void lookAtCommitted(Host host, Seen now) throws IOException, MalformedException {
+    private void lookAtCommitted(Host host, CheckedPrefix now) throws IOException, MalformedException {
         var log = host.log();
         long known = Math.max(log.hardState().commit(), host.engine().appliedIndex());
         for (long index = Math.max(now.checked, log.baseIndex()) + 1; index <= known; index++) {
@@ -331,7 +337,7 @@ final class Invariants implements LogView.Listener {
             if (entry == null) {
                 break;
             }
-            if (truth.commit(host.name, entry)) {
+            if (referenceLog.commit(host.name, entry)) {
                 checkQuorum(host, entry);
             }
             now.checked = index;
@@ -354,10 +360,10 @@ final class Invariants implements LogView.Listener {
                 }
             }
         }
-        Truth.check(
-                truth.configurations().stream().anyMatch(voters -> mayBeMost(voters, lacking)),
+        ReferenceLog.check(
+                referenceLog.configurations().stream().anyMatch(voters -> mayBeMost(voters, lacking)),
                 () -> host + " knows as committed " + entry + ", and " + lacking.size() + " of "
-                        + truth.members().size() + " members don't have it");
+                        + referenceLog.members().size() + " members don't have it");
     }
 
     private static boolean mayBeMost(Set<Long> voters, Set<Long> lacking) {
@@ -366,16 +372,16 @@ final class Invariants implements LogView.Listener {
     }
 
     /// Whoever leads hears of a quorum, or steps down.
-    private void lookAtQuorum(Host host, Seen now) {
+    private void lookAtQuorum(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         var voters = host.engine().confState().voters();
         if (status.role() != Role.LEADER || status.term() != now.term || !voters.equals(now.voters)) {
-            now.leadsSince = timeline.now();
+            now.leadsSince = eventQueue.now();
             now.term = status.term();
             now.voters = voters;
             return;
         }
-        long from = timeline.now() - HEARD_WITHIN;
+        long from = eventQueue.now() - HEARD_WITHIN;
         if (from <= Math.max(now.leadsSince, host.awakeSince())) {
             return;
         }
@@ -383,30 +389,30 @@ final class Invariants implements LogView.Listener {
         long present = voters.stream()
                 .filter(voter -> voter == status.id() || others.getOrDefault(voter, 0L) >= from)
                 .count();
-        Truth.check(
+        ReferenceLog.check(
                 present > voters.size() / 2,
                 () -> host + " still leads term " + status.term() + ", and of " + voters.size() + " voters only "
                         + present + " have been there lately");
     }
 
     /// Whoever leads others and can write nothing lets somebody else do it.
-    private void lookAtDisk(Host host, Seen now) {
+    private void lookAtDisk(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         long onDisk = host.log().lastIndex();
         boolean waits = status.role() == Role.LEADER && status.lastIndex() > onDisk && now.voters.size() > 1;
         if (!waits || onDisk != now.onDisk) {
             now.onDisk = onDisk;
-            now.waitsSince = timeline.now();
+            now.waitsSince = eventQueue.now();
             return;
         }
         long since = Math.max(Math.max(now.waitsSince, now.leadsSince), host.awakeSince());
-        Truth.check(
-                timeline.now() - since <= HEARD_WITHIN,
+        ReferenceLog.check(
+                eventQueue.now() - since <= HEARD_WITHIN,
                 () -> host + " leads term " + status.term() + " with a disk that takes nothing behind entry " + onDisk);
     }
 
     /// One leader for each term, and it has all that was committed before.
-    private void lookAtLeader(Host host, Seen now) {
+    private void lookAtLeader(Host host, CheckedPrefix now) {
         var status = host.engine().status();
         if (status.role() != Role.LEADER || status.term() == now.leads) {
             return;
@@ -415,15 +421,15 @@ final class Invariants implements LogView.Listener {
         newestTerm = Math.max(newestTerm, status.term());
         trace.add(host.name, "leads term", status.term());
         var other = leaders.putIfAbsent(status.term(), host.engine().memberId());
-        Truth.check(
+        ReferenceLog.check(
                 other == null || other == host.engine().memberId(),
                 () -> host + " and " + Long.toHexString(other) + " both lead term " + status.term());
-        moments.elected(host);
+        criticalPoints.elected(host);
         var log = host.log();
-        for (long index = log.baseIndex() + 1; index <= truth.lastIndex(); index++) {
+        for (long index = log.baseIndex() + 1; index <= referenceLog.lastIndex(); index++) {
             var own = log.entry(index);
-            var wanted = truth.entry(index);
-            Truth.check(
+            var wanted = referenceLog.entry(index);
+            ReferenceLog.check(
                     wanted.equals(own) || wanted.term() >= status.term(),
                     () -> host + " leads term " + status.term() + " without " + wanted + ", it has " + own);
         }

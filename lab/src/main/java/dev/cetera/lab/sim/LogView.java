@@ -218,7 +218,7 @@ final class LogView {
             baseTerm = UNKNOWN_TERM;
         }
         if (entry.index() > lastIndex() + 1) {
-            throw Truth.broken("a log goes on with " + entry + " behind " + lastIndex());
+            throw ReferenceLog.broken("a log goes on with " + entry + " behind " + lastIndex());
         }
         entries.put(entry.index(), entry);
         if (began) {

@@ -1,31 +1,31 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 
 /// The clocks of one member: the monotonic one goes at a rate of its own, the wall clock jumps besides.
 /// Confined.
-final class MemberClock implements Time {
+final class MemberClock implements TimeSource {
     /// The rate of true time.
     static final long TRUE = 1_000_000;
 
-    private static final long ORIGIN = 1_000 * Timeline.SECOND;
-    private static final long UNIX_ORIGIN = 1_700_000_000 * Timeline.SECOND;
+    private static final long ORIGIN = 1_000 * EventQueue.SECOND;
+    private static final long UNIX_ORIGIN = 1_700_000_000 * EventQueue.SECOND;
 
-    private final Timeline timeline;
+    private final EventQueue eventQueue;
 
     /// In millionths of the true rate.
     private final long rate;
 
     private long jump;
 
-    MemberClock(Timeline timeline, long rate) {
-        this.timeline = timeline;
+    MemberClock(EventQueue eventQueue, long rate) {
+        this.eventQueue = eventQueue;
         this.rate = rate;
     }
 
     @Override
     public long nanos() {
-        return at(timeline.now());
+        return at(eventQueue.now());
     }
 
     /// What it showed or will show at a true time.

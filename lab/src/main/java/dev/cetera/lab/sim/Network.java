@@ -3,9 +3,9 @@ package dev.cetera.lab.sim;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.SimulatedCrash;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.node.spi.Link;
 import dev.cetera.node.spi.OutgoingSnapshot;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec;
@@ -43,10 +43,10 @@ final class Network {
 
     /// So long a host is also reached where it was before it moved: who can hear of it has heard by then, and
     /// written it down. The others are spoken to by those who have.
-    private static final long MOVING = 10 * Timeline.SECOND;
+    private static final long MOVING = 10 * EventQueue.SECOND;
 
     /// The way from one host to another.
-    private static final class Way {
+    private static final class Route {
         boolean cut;
         long extraNanos;
 
@@ -64,13 +64,13 @@ final class Network {
 
     private record Pair(Host from, Host to) {}
 
-    private final Timeline timeline;
+    private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
     private final Tap tap;
     private final Map<String, Host> byUrl = new TreeMap<>();
     private final Map<Host, Long> movedAt = new HashMap<>();
-    private final Map<Pair, Way> ways = new HashMap<>();
+    private final Map<Pair, Route> ways = new HashMap<>();
 
     /// Out of a thousand messages.
     private int lost;
@@ -84,8 +84,8 @@ final class Network {
 
     private int snapshots;
 
-    Network(Timeline timeline, Trace trace, Random random, Tap tap) {
-        this.timeline = timeline;
+    Network(EventQueue eventQueue, Trace trace, Random random, Tap tap) {
+        this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
         this.tap = tap;
@@ -100,9 +100,9 @@ final class Network {
     /// From now on a host is reached at these addresses.
     void move(Host host, List<String> urls) {
         urls.forEach(url -> byUrl.put(url, host));
-        movedAt.put(host, timeline.now());
-        timeline.in(MOVING, () -> {
-            boolean again = timeline.now() - movedAt.getOrDefault(host, 0L) < MOVING;
+        movedAt.put(host, eventQueue.now());
+        eventQueue.in(MOVING, () -> {
+            boolean again = eventQueue.now() - movedAt.getOrDefault(host, 0L) < MOVING;
             if (!again) {
                 byUrl.entrySet().removeIf(one -> one.getValue() == host && !urls.contains(one.getKey()));
             }
@@ -127,17 +127,17 @@ final class Network {
 
     /// A leader's entries of its own term get lost for a while, while older ones arrive.
     void stutter(Host leader, long nanos) {
-        stutters.put(leader, timeline.now() + nanos);
+        stutters.put(leader, eventQueue.now() + nanos);
     }
 
     void mend(Host from, Host to) {
         mend(way(from, to));
     }
 
-    private void mend(Way way) {
-        if (way.cut) {
-            way.cut = false;
-            way.openSince = timeline.now();
+    private void mend(Route route) {
+        if (route.cut) {
+            route.cut = false;
+            route.openSince = eventQueue.now();
         }
     }
 
@@ -154,9 +154,9 @@ final class Network {
 
     void heal() {
         disturb(0, 0, 0, alwaysParted);
-        for (var way : ways.values()) {
-            mend(way);
-            way.extraNanos = 0;
+        for (var route : ways.values()) {
+            mend(route);
+            route.extraNanos = 0;
         }
         stutters.clear();
     }
@@ -166,7 +166,7 @@ final class Network {
     void checkAddresses(Host host) {
         var known = Objects.requireNonNull(outgoings.get(host)).known;
         var wanted = addresses(host.engine().membership());
-        Truth.check(
+        ReferenceLog.check(
                 known.equals(wanted),
                 () -> host + " looks for the others at " + known + ", and knows that they are at " + wanted);
     }
@@ -183,25 +183,25 @@ final class Network {
         return other.isUp() && !other.isPaused() && !way(one, other).cut && !way(other, one).cut;
     }
 
-    private Way way(Host from, Host to) {
-        return ways.computeIfAbsent(new Pair(from, to), _ -> new Way());
+    private Route way(Host from, Host to) {
+        return ways.computeIfAbsent(new Pair(from, to), _ -> new Route());
     }
 
     long delay(Host from, Host to) {
-        long nanos = (100 + random.nextInt(1_500)) * Timeline.MICROSECOND;
+        long nanos = (100 + random.nextInt(1_500)) * EventQueue.MICROSECOND;
         return nanos + way(from, to).extraNanos;
     }
 
     // ---- messages ----
 
     /// A member's way to the others, which knows nobody but those it was told of.
-    Link from(Host sender) {
+    RaftTransport from(Host sender) {
         var outgoing = new Outgoing(sender, sender.life());
         outgoings.put(sender, outgoing);
         return outgoing;
     }
 
-    private final class Outgoing implements Link {
+    private final class Outgoing implements RaftTransport {
         private final Host sender;
         private final int life;
         private final Map<Long, Host> remotes = new TreeMap<>();
@@ -234,7 +234,7 @@ final class Network {
             var old = whole.entries().stream()
                     .takeWhile(entry -> entry.term() < whole.term())
                     .toList();
-            if (timeline.now() < stutters.getOrDefault(sender, 0L)
+            if (eventQueue.now() < stutters.getOrDefault(sender, 0L)
                     && old.size() < whole.entries().size()) {
                 if (!old.isEmpty()) {
                     send(new Message.Append(
@@ -272,34 +272,34 @@ final class Network {
             var to = find(message.to());
             var name = to == null ? "nobody" : to.name;
             if (isUsual(message)) {
-                trace.addUnseen(sender.name, "->", name, Texts.of(message));
+                trace.addUnseen(sender.name, "->", name, MessageFormatter.of(message));
             } else {
-                trace.add(sender.name, "->", name, Texts.of(message));
+                trace.add(sender.name, "->", name, MessageFormatter.of(message));
             }
             if (to == null) {
                 return;
             }
-            var way = way(sender, to);
-            if (way.cut || random.nextInt(1000) < lost) {
+            var route = way(sender, to);
+            if (route.cut || random.nextInt(1000) < lost) {
                 if (random.nextInt(3) == 0) {
                     unreachable(message.to(), random.nextInt(300));
                 }
                 return;
             }
-            long arrival = timeline.now() + delay(sender, to);
+            long arrival = eventQueue.now() + delay(sender, to);
             if (random.nextInt(1000) < overtaking) {
-                arrival += random.nextInt(400) * Timeline.MILLISECOND;
+                arrival += random.nextInt(400) * EventQueue.MILLISECOND;
             } else {
-                arrival = Math.max(arrival, way.lastArrival);
-                way.lastArrival = arrival;
+                arrival = Math.max(arrival, route.lastArrival);
+                route.lastArrival = arrival;
             }
             int target = to.life();
             var bytes = MessageCodec.encode(message);
-            timeline.at(arrival, () -> arrive(to, target, decoded(bytes)));
+            eventQueue.at(arrival, () -> arrive(to, target, decoded(bytes)));
             // A proposal that comes twice is two requests: raft relies on its transport never to repeat one.
             if (random.nextInt(1000) < doubled && !(message instanceof Message.Propose)) {
-                long again = arrival + random.nextInt(400) * Timeline.MILLISECOND;
-                timeline.at(again, () -> arrive(to, to.life(), decoded(bytes)));
+                long again = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
+                eventQueue.at(again, () -> arrive(to, to.life(), decoded(bytes)));
             }
         }
 
@@ -327,20 +327,20 @@ final class Network {
                 if (inbound.receive(message)) {
                     tap.arriving(message);
                 } else {
-                    trace.add(to.name, "does not take", Texts.of(message));
+                    trace.add(to.name, "does not take", MessageFormatter.of(message));
                 }
             });
         }
 
         private void unreachable(long member, int delayMillis) {
-            report(delayMillis * Timeline.MILLISECOND, inbound -> inbound.unreachable(member));
+            report(delayMillis * EventQueue.MILLISECOND, receiver -> receiver.unreachable(member));
         }
 
         private void tellRemoved() {
-            report(Timeline.MILLISECOND, Inbound::removed);
+            report(EventQueue.MILLISECOND, RaftReceiver::removed);
         }
 
-        private void report(long delayNanos, java.util.function.Consumer<Inbound> report) {
+        private void report(long delayNanos, java.util.function.Consumer<RaftReceiver> report) {
             sender.soon(life, delayNanos, () -> report.accept(sender.engine()));
         }
 
@@ -378,7 +378,7 @@ final class Network {
         @Override
         public void sendSnapshot(OutgoingSnapshot snapshot) {
             var to = find(snapshot.message().to());
-            trace.add(sender.name, "->", to == null ? "nobody" : to.name, Texts.of(snapshot.message()));
+            trace.add(sender.name, "->", to == null ? "nobody" : to.name, MessageFormatter.of(snapshot.message()));
             if (to == null) {
                 new Transfer(this, sender, snapshot).end(false);
                 return;
@@ -390,10 +390,10 @@ final class Network {
 
     /// Members hear what is on the wire, not what was meant.
     private static Message decoded(byte[] bytes) throws MalformedException {
-        if (MessageCodec.decode(bytes) instanceof MessageCodec.Decoded.Said(var message)) {
+        if (MessageCodec.decode(bytes) instanceof MessageCodec.Decoded.RaftMessage(var message)) {
             return message;
         }
-        throw Truth.broken("no message of a member: " + HexFormat.of().formatHex(bytes));
+        throw ReferenceLog.broken("no message of a member: " + HexFormat.of().formatHex(bytes));
     }
 
     /// One database on its way. Any piece may be the last, and now and then the sender takes what lacks its end for
@@ -406,7 +406,7 @@ final class Network {
         private final boolean cutOff = random.nextInt(6) == 0;
         private final boolean reportLost = random.nextInt(10) == 0;
         private final boolean lacksEnd = !cutOff && random.nextInt(12) == 0;
-        private Inbound.@Nullable SnapshotInlet inlet;
+        private RaftReceiver.@Nullable SnapshotSink inlet;
         private final List<byte[]> pieces = new ArrayList<>();
         private boolean ended;
 
@@ -455,7 +455,7 @@ final class Network {
         }
 
         private void next(int piece) {
-            timeline.in(delay(way.sender, to), () -> {
+            eventQueue.in(delay(way.sender, to), () -> {
                 if (to.isUp() && to.isPaused()) {
                     next(piece);
                 } else if (!arrives() || !to.now(target, () -> step(piece))) {
@@ -478,7 +478,7 @@ final class Network {
                 } else {
                     tap.completing(to);
                     open.finish();
-                    Truth.check(!lacksEnd, () -> to + " takes a database without its end");
+                    ReferenceLog.check(!lacksEnd, () -> to + " takes a database without its end");
                     snapshots++;
                     trace.add(to.name, "has the snapshot");
                     end(!reportLost);
@@ -500,8 +500,8 @@ final class Network {
             ended = true;
             close();
             way.report(
-                    Timeline.MILLISECOND,
-                    inbound -> inbound.snapshotDelivered(snapshot.message().to(), arrived));
+                    EventQueue.MILLISECOND,
+                    receiver -> receiver.snapshotDelivered(snapshot.message().to(), arrived));
         }
 
         private void close() {

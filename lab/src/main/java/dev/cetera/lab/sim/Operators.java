@@ -12,8 +12,8 @@ import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
-import dev.cetera.node.Answer;
-import dev.cetera.node.raft.Reconfigured;
+import dev.cetera.node.Callback;
+import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.ConfChange;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -27,13 +27,13 @@ import java.util.function.LongFunction;
 /// Those who look after a cluster, through its own services. What they ask for may come to nothing; they don't
 /// ask again. Confined.
 final class Operators {
-    private final Gateways gateways;
-    private final Timeline timeline;
+    private final SimEndpoints simEndpoints;
+    private final EventQueue eventQueue;
     private final Trace trace;
 
-    Operators(Gateways gateways, Timeline timeline, Trace trace) {
-        this.gateways = gateways;
-        this.timeline = timeline;
+    Operators(SimEndpoints simEndpoints, EventQueue eventQueue, Trace trace) {
+        this.simEndpoints = simEndpoints;
+        this.eventQueue = eventQueue;
         this.trace = trace;
     }
 
@@ -93,9 +93,9 @@ final class Operators {
         through.soon(
                 through.life(),
                 0,
-                () -> through.engine().reconfigure(change, new Answer<>() {
+                () -> through.engine().reconfigure(change, new Callback<>() {
                     @Override
-                    public void done(Reconfigured outcome) {
+                    public void done(ConfChangeResult outcome) {
                         trace.add(
                                 through.name,
                                 "has decided on a change:",
@@ -111,13 +111,13 @@ final class Operators {
 
     private <Q extends Message, A> void ask(
             Host host, MethodDescriptor<Q, A> method, Q request, Consumer<Status> then) {
-        var call = gateways.asRoot(host).newCall(method, CallOptions.DEFAULT);
+        var call = simEndpoints.asRoot(host).newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
                         trace.add(host.name, "has answered an operator:", String.valueOf(status.getCode()));
-                        timeline.in(0, () -> then.accept(status));
+                        eventQueue.in(0, () -> then.accept(status));
                     }
                 },
                 new Metadata());

@@ -1,7 +1,7 @@
 package dev.cetera.lab.sim;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import java.util.List;
 import java.util.Random;
 
@@ -14,9 +14,9 @@ final class ReadProbes {
 
     /// A member gives up on a reader after five seconds and two elections, when it looks for such the next time;
     /// and its clock may be slow.
-    private static final long TOLD_WITHIN = 8 * Timeline.SECOND;
+    private static final long TOLD_WITHIN = 8 * EventQueue.SECOND;
 
-    private final Timeline timeline;
+    private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
     private final List<Host> hosts;
@@ -28,15 +28,15 @@ final class ReadProbes {
     private boolean over;
 
     /// @param hosts all there are, also later
-    ReadProbes(Timeline timeline, Trace trace, Random random, List<Host> hosts) {
-        this.timeline = timeline;
+    ReadProbes(EventQueue eventQueue, Trace trace, Random random, List<Host> hosts) {
+        this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
         this.hosts = hosts;
     }
 
     void begin() {
-        timeline.in((1 + random.nextInt(PAUSE_MILLIS)) * Timeline.MILLISECOND, () -> {
+        eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
             if (!over) {
                 var up = hosts.stream().filter(Host::isUp).toList();
                 if (!up.isEmpty()) {
@@ -65,13 +65,13 @@ final class ReadProbes {
     private void ask(Host host) {
         var probe = new Probe(host);
         host.engine().linearize(probe);
-        timeline.in(TOLD_WITHIN, probe::requireEnd);
+        eventQueue.in(TOLD_WITHIN, probe::requireEnd);
     }
 
-    private final class Probe implements Answer<Long> {
+    private final class Probe implements Callback<Long> {
         private final Host host;
         private final int life;
-        private final long begun = timeline.now();
+        private final long begun = eventQueue.now();
         private final long least = applied;
         private boolean told;
 
@@ -84,10 +84,10 @@ final class ReadProbes {
         public void done(Long index) {
             told = true;
             answered++;
-            Truth.check(
+            ReferenceLog.check(
                     index >= least,
                     () -> host + " would read at " + index + ", and " + least + " was applied before the read began");
-            Truth.check(
+            ReferenceLog.check(
                     index <= host.engine().appliedIndex(),
                     () -> host + " would read at " + index + ", and has applied "
                             + host.engine().appliedIndex());
@@ -102,7 +102,7 @@ final class ReadProbes {
         /// Nothing can be told by a member that has died, or in time by one that was paused.
         void requireEnd() {
             boolean hasAnExcuse = host.life() != life || host.awakeSince() > begun;
-            Truth.check(told || hasAnExcuse, () -> host + " lets a reader wait for ever");
+            ReferenceLog.check(told || hasAnExcuse, () -> host + " lets a reader wait for ever");
         }
     }
 }

@@ -23,7 +23,7 @@ final class Seeds {
     private final LongToIntFunction members;
     private final SimProgress progress;
     private final AtomicLong next = new AtomicLong();
-    private final UnderWay underWay = new UnderWay();
+    private final SeedWatchdog seedWatchdog = new SeedWatchdog();
     private final TreeMap<Long, Report> reports = new TreeMap<>();
     private @Nullable SimulationFailure failure;
     private @Nullable IllegalStateException bug;
@@ -50,7 +50,7 @@ final class Seeds {
         String stuck = null;
         for (var worker : workers) {
             while (stuck == null && !worker.join(Duration.ofSeconds(1))) {
-                stuck = underWay.stuck();
+                stuck = seedWatchdog.stuck();
             }
         }
         synchronized (this) {
@@ -76,7 +76,7 @@ final class Seeds {
     }
 
     private void run(long seed, int size) {
-        underWay.begin(seed, size);
+        seedWatchdog.begin(seed, size);
         try {
             if (size == 1) {
                 // A member without a network is tried on its disk alone, too, and so is a file; that takes no time.
@@ -92,7 +92,7 @@ final class Seeds {
                             + "'",
                     unexpected));
         } finally {
-            underWay.end();
+            seedWatchdog.end();
         }
     }
 

@@ -29,7 +29,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private int window;
 
     /// Each event of the wire takes the first of what is there: so order is kept, however late one comes.
-    private final ArrayDeque<Timeline.Happening> toServer = new ArrayDeque<>();
+    private final ArrayDeque<EventQueue.Action> toServer = new ArrayDeque<>();
 
     private final ArrayDeque<Part> toClient = new ArrayDeque<>();
     private long lastToServer;
@@ -82,8 +82,8 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
 
     @Override
     public void sendMessage(Q message) {
-        var bytes = SimWire.bytes(method.streamRequest(message));
-        channel.told(channel.name(), "is asked:", what(), new SimWire.Shown(message, bytes));
+        var bytes = SimMarshalling.bytes(method.streamRequest(message));
+        channel.told(channel.name(), "is asked:", what(), new SimMarshalling.TracedMessage(message, bytes));
         ship(() -> requireServer().arrived(bytes));
     }
 
@@ -135,7 +135,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private void connect(Metadata headers) {
         var services = channel.target().services();
         if (broken || services == null || !channel.isOpen()) {
-            breakOff((1 + channel.random().nextInt(1_000)) * Timeline.MILLISECOND);
+            breakOff((1 + channel.random().nextInt(1_000)) * EventQueue.MILLISECOND);
             return;
         }
         life = channel.target().life();
@@ -157,7 +157,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
         });
     }
 
-    private void ship(Timeline.Happening step) {
+    private void ship(EventQueue.Action step) {
         if (broken) {
             return;
         }
@@ -219,7 +219,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private void take(byte[] bytes) {
         wanted--;
         var message = method.parseResponse(new ByteArrayInputStream(bytes));
-        channel.told(channel.name(), "answers:", what(), new SimWire.Shown(message, bytes));
+        channel.told(channel.name(), "answers:", what(), new SimMarshalling.TracedMessage(message, bytes));
         boolean full = untaken >= window;
         untaken -= bytes.length;
         if (full && untaken < window && !broken && server != null) {
@@ -252,7 +252,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
             channel.target()
                     .soon(
                             life,
-                            channel.random().nextInt(5_000) * Timeline.MILLISECOND,
+                            channel.random().nextInt(5_000) * EventQueue.MILLISECOND,
                             () -> requireServer().cancelled());
         }
         channel.timeline().in(clientNotices, () -> {
@@ -300,7 +300,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     }
 
     /// Lets something happen on the server's host.
-    void later(long delayNanos, Timeline.Happening what) {
+    void later(long delayNanos, EventQueue.Action what) {
         channel.target().soon(life, delayNanos, what);
     }
 }

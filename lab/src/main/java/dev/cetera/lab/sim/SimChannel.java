@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// socket, byte for byte, but late by some chance, and they break when the host dies or is cut off.
 ///
 /// Confined to the simulation's thread, clients and members alike. Deadlines and executors of calls mean
-/// nothing: there is no time but the [Timeline].
+/// nothing: there is no time but the [EventQueue].
 final class SimChannel extends Channel {
     /// Where the calls go.
     interface Target {
@@ -30,14 +30,14 @@ final class SimChannel extends Channel {
         void asked(@Nullable String method);
 
         /// Lets something happen to the member in that life, or never.
-        void soon(int life, long delayNanos, Timeline.Happening what);
+        void soon(int life, long delayNanos, EventQueue.Action what);
     }
 
     private static final int USUAL_WINDOW_BYTES = 64 << 10;
 
     private final String name;
     private final Target target;
-    private final Timeline timeline;
+    private final EventQueue eventQueue;
     private final Trace trace;
     private final Random random;
     private final Set<SimCall<?, ?>> calls = new LinkedHashSet<>();
@@ -48,10 +48,10 @@ final class SimChannel extends Channel {
     /// Of answers that clients have not taken, as the member counts them.
     private long unsent;
 
-    SimChannel(String name, Target target, Timeline timeline, Trace trace, Random random) {
+    SimChannel(String name, Target target, EventQueue eventQueue, Trace trace, Random random) {
         this.name = name;
         this.target = target;
-        this.timeline = timeline;
+        this.eventQueue = eventQueue;
         this.trace = trace;
         this.random = random;
     }
@@ -60,7 +60,7 @@ final class SimChannel extends Channel {
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         // A few clients are slow to read, so that members meet streams which are not ready.
         int window = random.nextInt(4) == 0 ? 200 + random.nextInt(3_000) : USUAL_WINDOW_BYTES;
-        long slowness = random.nextInt(20) == 0 ? random.nextInt(300) * Timeline.MILLISECOND : 0;
+        long slowness = random.nextInt(20) == 0 ? random.nextInt(300) * EventQueue.MILLISECOND : 0;
         return new SimCall<>(this, method, window, slowness);
     }
 
@@ -96,7 +96,7 @@ final class SimChannel extends Channel {
     private void breakAll(int mostMillis) {
         for (var call : List.copyOf(calls)) {
             broken++;
-            call.breakOff((1 + random.nextInt(mostMillis)) * Timeline.MILLISECOND);
+            call.breakOff((1 + random.nextInt(mostMillis)) * EventQueue.MILLISECOND);
         }
     }
 
@@ -120,8 +120,8 @@ final class SimChannel extends Channel {
         return target;
     }
 
-    Timeline timeline() {
-        return timeline;
+    EventQueue timeline() {
+        return eventQueue;
     }
 
     Random random() {
@@ -129,7 +129,7 @@ final class SimChannel extends Channel {
     }
 
     long delay() {
-        return (50 + random.nextInt(800)) * Timeline.MICROSECOND + extraNanos;
+        return (50 + random.nextInt(800)) * EventQueue.MICROSECOND + extraNanos;
     }
 
     void begun(SimCall<?, ?> call) {

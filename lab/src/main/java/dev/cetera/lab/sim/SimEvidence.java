@@ -29,15 +29,15 @@ final class SimEvidence {
         var directory = parent.resolve("seed-" + failure.seed() + "-members-" + failure.members());
         delete(directory);
         Files.createDirectories(directory);
-        var remains = failure.remains();
+        var artifacts = failure.remains();
         var complaint = new StringWriter();
         failure.printStackTrace(new PrintWriter(complaint));
-        Files.writeString(directory.resolve(COMPLAINT), complaint + "trace %016x%n".formatted(remains.traceHash()));
-        Files.writeString(directory.resolve(HISTORY), Transcript.of(remains.history()));
+        Files.writeString(directory.resolve(COMPLAINT), complaint + "trace %016x%n".formatted(artifacts.traceHash()));
+        Files.writeString(directory.resolve(HISTORY), Transcript.of(artifacts.history()));
         if (failure.getCause() instanceof Violation violation) {
             Files.writeString(directory.resolve(SMALLEST), Transcript.of(violation.history()));
         }
-        for (var disk : remains.disks().entrySet()) {
+        for (var disk : artifacts.disks().entrySet()) {
             for (var file : disk.getValue().files().entrySet()) {
                 var target = directory
                         .resolve(DISKS)

@@ -1,6 +1,6 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.rpc.Outlet;
+import dev.cetera.rpc.ChunkedResponseSink;
 import io.grpc.Attributes;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private final SimCall<?, ?> client;
     private final MethodDescriptor<Q, A> method;
-    private final SimOutflow outflow;
+    private final SimStreamWriter outflow;
     private final Attributes attributes;
     private final ArrayDeque<byte[]> arrived = new ArrayDeque<>();
     private @Nullable Listener<Q> listener;
@@ -31,11 +31,11 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private SimServerCall(SimCall<?, ?> client, MethodDescriptor<Q, A> method) {
         this.client = client;
         this.method = method;
-        this.outflow = new SimOutflow(client, this);
+        this.outflow = new SimStreamWriter(client, this);
         // Calls from within a member, which come by no connection, have none.
         this.attributes = client.channel().random().nextBoolean()
                 ? Attributes.EMPTY
-                : Attributes.newBuilder().set(Outlet.KEY, outflow).build();
+                : Attributes.newBuilder().set(ChunkedResponseSink.KEY, outflow).build();
     }
 
     /// Begins the call at the service that has the method.
@@ -124,7 +124,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendHeaders(Metadata headers) {
-        Strand.here();
+        SimThread.here();
         require(!headersSent, "headers are sent twice");
         require(!closed, "headers are sent after the end");
         headersSent = true;
@@ -133,14 +133,14 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendMessage(A message) {
-        Strand.here();
+        SimThread.here();
         requireOpen();
-        client.sent(SimWire.bytes(method.streamResponse(message)));
+        client.sent(SimMarshalling.bytes(method.streamResponse(message)));
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-        Strand.here();
+        SimThread.here();
         require(!closed, "it is closed twice");
         closed = true;
         if (!cancelled) {
@@ -183,7 +183,7 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public boolean isCancelled() {
-        Strand.here();
+        SimThread.here();
         return cancelled;
     }
 

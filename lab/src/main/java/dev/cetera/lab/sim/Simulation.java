@@ -8,19 +8,19 @@ import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
-import dev.cetera.lab.check.OwnFile;
-import dev.cetera.loop.Time;
+import dev.cetera.lab.check.BackendInvariants;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
-import dev.cetera.node.spi.Link;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Peers;
-import dev.cetera.node.spi.Surroundings;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public final class Simulation {
     private final Random random;
     private final Requests requests;
     private final UnaryOperator<FakeDisk> sabotage;
-    private final Habits habits;
+    private final SimLimits simLimits;
     private FakeDisk disk;
 
     /// After all acknowledged requests.
@@ -80,7 +80,7 @@ public final class Simulation {
         }
     }
 
-    private static final class SimulatedTime implements Time {
+    private static final class SimulatedTime implements TimeSource {
         private long nanos = 1_000_000_000_000L;
 
         @Override
@@ -99,7 +99,7 @@ public final class Simulation {
         this.requests = new Requests(random);
         this.sabotage = sabotage;
         this.disk = sabotage.apply(new FakeDisk(random.nextLong()));
-        this.habits = Habits.any(new Random(~seed));
+        this.simLimits = SimLimits.any(new Random(~seed));
     }
 
     /// Runs one seed.
@@ -120,8 +120,8 @@ public final class Simulation {
     }
 
     private Report run() throws Exception {
-        if (habits.smallPages()) {
-            Habits.putSmallPages(disk);
+        if (simLimits.smallPages()) {
+            SimLimits.putSmallPages(disk);
         }
         int lives = 2 + random.nextInt(4);
         for (int life = 0; life < lives; life++) {
@@ -179,11 +179,11 @@ public final class Simulation {
                 disk,
                 config(),
                 this::changed,
-                Surroundings.of(time, Link.NONE, Peers.NONE, random.nextLong(), broken -> {
+                NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, random.nextLong(), broken -> {
                             throw new IllegalStateException(broken);
                         })
                         .withWalOptions(new WalOptions(6_000))
-                        .withSizes(habits.sizes())
+                        .withSizes(simLimits.sizes())
                         .withContinueSoon(() -> compactionDue = true)
                         .withPublished(() -> published = true));
         long contained = member.machine().backend().consistentIndex();
@@ -235,7 +235,7 @@ public final class Simulation {
                         0,
                         1_500_000)
                 .withClustering(Clustering.DEFAULTS.withRestart(restart))
-                .withShrinking(Habits.SHRINKING);
+                .withShrinking(SimLimits.SHRINKING);
     }
 
     /// Which of the requests without an answer are in? Some from the front, no other.
@@ -268,16 +268,16 @@ public final class Simulation {
         if (view.compactRevision() != expected.compacted()) {
             return "compacted at " + view.compactRevision() + " instead of " + expected.compacted();
         }
-        var leases = member.machine().leases();
-        if (!leases.list().stream()
+        var lessor = member.machine().leases();
+        if (!lessor.list().stream()
                 .sorted()
                 .toList()
                 .equals(List.copyOf(expected.leases().keySet()))) {
-            return "leases " + leases.list() + " instead of "
+            return "leases " + lessor.list() + " instead of "
                     + expected.leases().keySet();
         }
         for (var lease : expected.leases().keySet()) {
-            var keys = leases.timeToLiveWithKeys(lease, 0).keys().stream()
+            var keys = lessor.timeToLiveWithKeys(lease, 0).keys().stream()
                     .map(ByteString::copyFrom)
                     .toList();
             if (!keys.equals(List.copyOf(expected.attached(lease)))) {
@@ -356,7 +356,7 @@ public final class Simulation {
         var request = requests.next(model.revision());
         var one = new Pending(request.clone().build());
         pending.add(one);
-        member.propose(request, new Answer<>() {
+        member.propose(request, new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 acknowledge(one, outcome);
@@ -415,8 +415,8 @@ public final class Simulation {
         check(difference == null, String.valueOf(difference));
         checkHistory(member);
         member.machine().backend().commit();
-        var fault =
-                OwnFile.fault(member.machine().backend(), member.membership().members());
+        var fault = BackendInvariants.fault(
+                member.machine().backend(), member.membership().members());
         check(fault.isEmpty(), fault.orElse(""));
     }
 

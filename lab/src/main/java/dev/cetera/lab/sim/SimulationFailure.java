@@ -15,32 +15,32 @@ public final class SimulationFailure extends AssertionError {
     /// @param lastLines of the trace
     /// @param disks     by host, as they were when it failed
     /// @param traceHash of all that happened: the same in a replay
-    record Remains(String lastLines, History history, Map<String, FakeDisk> disks, long traceHash) {}
+    record Artifacts(String lastLines, History history, Map<String, FakeDisk> disks, long traceHash) {}
 
     private final long seed;
     private final int members;
     private final transient Consumer<Trace.Reader> again;
-    private final transient Remains remains;
+    private final transient Artifacts artifacts;
 
     /// @param again does the same once more
-    SimulationFailure(long seed, int members, Consumer<Trace.Reader> again, Throwable cause, Remains remains) {
+    SimulationFailure(long seed, int members, Consumer<Trace.Reader> again, Throwable cause, Artifacts artifacts) {
         super(
                 "seed " + seed + ", " + members + " members: "
                         + (cause instanceof AssertionError ? cause.getMessage() : cause.toString())
-                        + "; replay it with '" + replay(seed, members) + "'. At last:\n" + remains.lastLines(),
+                        + "; replay it with '" + replay(seed, members) + "'. At last:\n" + artifacts.lastLines(),
                 cause);
         this.seed = seed;
         this.members = members;
         this.again = again;
-        this.remains = remains;
+        this.artifacts = artifacts;
     }
 
     /// Of a member or a file without a network. There is no trace: how often the disk was used has to tell whether
     /// a replay came to the same.
     static SimulationFailure alone(long seed, Runnable again, Throwable cause, FakeDisk disk) {
         var nothing = new History(List.of(), List.of(), false, 1);
-        var remains = new Remains("(there is no trace)\n", nothing, Map.of("alone", disk), disk.operations());
-        return new SimulationFailure(seed, 1, _ -> again.run(), cause, remains);
+        var artifacts = new Artifacts("(there is no trace)\n", nothing, Map.of("alone", disk), disk.operations());
+        return new SimulationFailure(seed, 1, _ -> again.run(), cause, artifacts);
     }
 
     static String replay(long seed, int members) {
@@ -55,7 +55,7 @@ public final class SimulationFailure extends AssertionError {
             again.accept(reader);
             return false;
         } catch (SimulationFailure other) {
-            return other.remains.traceHash() == remains.traceHash();
+            return other.artifacts.traceHash() == artifacts.traceHash();
         }
     }
 
@@ -67,7 +67,7 @@ public final class SimulationFailure extends AssertionError {
         return members;
     }
 
-    Remains remains() {
-        return remains;
+    Artifacts remains() {
+        return artifacts;
     }
 }

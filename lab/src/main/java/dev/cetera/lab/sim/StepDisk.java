@@ -11,11 +11,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A disk before whose changes every [Strand] waits for its turn.
+/// A disk before whose changes every [SimThread] waits for its turn.
 record StepDisk(Disk disk) implements Disk {
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
-        Strand.here();
+        SimThread.here();
         return new StepFile(disk.open(path, mode));
     }
 
@@ -41,25 +41,25 @@ record StepDisk(Disk disk) implements Disk {
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        Strand.here();
+        SimThread.here();
         disk.createDirectories(directory);
     }
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        Strand.here();
+        SimThread.here();
         disk.rename(from, to);
     }
 
     @Override
     public void delete(Path path) throws IOException {
-        Strand.here();
+        SimThread.here();
         disk.delete(path);
     }
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        Strand.here();
+        SimThread.here();
         disk.syncDirectory(directory);
     }
 
@@ -81,25 +81,25 @@ record StepDisk(Disk disk) implements Disk {
 
         @Override
         public void write(ByteBuffer src, long position) throws IOException {
-            Strand.here();
+            SimThread.here();
             file.write(src, position);
         }
 
         @Override
         public void truncate(long size) throws IOException {
-            Strand.here();
+            SimThread.here();
             file.truncate(size);
         }
 
         @Override
         public void allocate(long size) throws IOException {
-            Strand.here();
+            SimThread.here();
             file.allocate(size);
         }
 
         @Override
         public void sync() throws IOException {
-            Strand.here();
+            SimThread.here();
             file.sync();
         }
 

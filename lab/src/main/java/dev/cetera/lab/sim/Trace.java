@@ -30,13 +30,13 @@ final class Trace {
         }
     }
 
-    private final Timeline timeline;
+    private final EventQueue eventQueue;
     private final Reader reader;
     private final ArrayDeque<Line> lines = new ArrayDeque<>();
     private long hash;
 
-    Trace(Timeline timeline, Reader reader) {
-        this.timeline = timeline;
+    Trace(EventQueue eventQueue, Reader reader) {
+        this.eventQueue = eventQueue;
         this.reader = reader;
     }
 
@@ -45,7 +45,7 @@ final class Trace {
         if (lines.size() == SHOWN) {
             lines.remove();
         }
-        var line = new Line(timeline.now(), parts);
+        var line = new Line(eventQueue.now(), parts);
         lines.add(line);
         reader.read(line);
         addUnseen(parts);
@@ -53,7 +53,7 @@ final class Trace {
 
     /// What would only hide the rest.
     void addUnseen(Object... parts) {
-        fold(timeline.now());
+        fold(eventQueue.now());
         for (var part : parts) {
             fold(part.hashCode());
         }

@@ -35,16 +35,16 @@ import java.util.function.Consumer;
 /// off in the end. Gets root a token whenever one is wanted. What is refused is let be. Confined.
 final class Administrator {
     private static final int ROLES = 3;
-    private static final Span PAUSE = Span.ofMillis(20, 600);
-    private static final Span IDLE = Span.ofMillis(100, 400);
+    private static final DurationRange PAUSE = DurationRange.ofMillis(20, 600);
+    private static final DurationRange IDLE = DurationRange.ofMillis(100, 400);
 
     /// What is asked, and how.
     private record Step<Q extends Message, A extends Message>(MethodDescriptor<Q, A> method, Q request) {}
 
-    private final Site site;
+    private final WorkloadContext context;
     private final Workload.Plan plan;
-    private final Doors doors;
-    private final RootPass pass;
+    private final Endpoints endpoints;
+    private final RootToken pass;
     private final int number;
     private final Deque<Step<?, ?>> script = new ArrayDeque<>();
     private final List<AuthRoleGrantPermissionRequest> granted = new ArrayList<>();
@@ -58,13 +58,13 @@ final class Administrator {
     /// After the end: access control is off.
     private boolean done;
 
-    /// @param doors without root's pass
-    Administrator(Site site, Workload.Plan plan, Doors doors, RootPass pass) {
-        this.site = site;
+    /// @param endpoints without root's pass
+    Administrator(WorkloadContext context, Workload.Plan plan, Endpoints endpoints, RootToken pass) {
+        this.context = context;
         this.plan = plan;
-        this.doors = doors;
+        this.endpoints = endpoints;
         this.pass = pass;
-        this.number = site.recorder().newClient();
+        this.number = context.recorder().newClient();
     }
 
     static String user(int number) {
@@ -72,11 +72,11 @@ final class Administrator {
     }
 
     private String anyUser() {
-        return user(site.random().nextInt(site.profile().users()));
+        return user(context.random().nextInt(context.profile().users()));
     }
 
     private String anyRole() {
-        return "r" + site.random().nextInt(ROLES);
+        return "r" + context.random().nextInt(ROLES);
     }
 
     /// Most probably the right one.
@@ -94,57 +94,57 @@ final class Administrator {
         script.add(addition(Operation.ROOT));
         script.add(roleAddition(Operation.ROOT));
         script.add(roleGrant(Operation.ROOT, Operation.ROOT));
-        for (int i = 0; i < site.profile().users(); i++) {
+        for (int i = 0; i < context.profile().users(); i++) {
             script.add(addition(user(i)));
         }
         for (int i = 0; i < ROLES; i++) {
             script.add(roleAddition("r" + i));
             script.add(grant("r" + i));
-            script.add(roleGrant(user(i % site.profile().users()), "r" + i));
+            script.add(roleGrant(user(i % context.profile().users()), "r" + i));
         }
         script.add(enabling());
         pause(PAUSE);
     }
 
-    private void pause(Span length) {
-        site.stage().in(length.any(site.random()), this::next);
+    private void pause(DurationRange length) {
+        context.stage().in(length.any(context.random()), this::next);
     }
 
     private void next() {
-        var door = doors.any(site.random());
-        if (door == null) {
-            pause(Site.AFTER_FAILURE);
+        var endpoint = endpoints.any(context.random());
+        if (endpoint == null) {
+            pause(WorkloadContext.AFTER_FAILURE);
         } else if (pass.isWanted()) {
             done = false;
-            authenticate(door);
+            authenticate(endpoint);
         } else if (!plan.isOver()) {
             // The beginning is asked for until it is done: without it there is nothing to change.
             var first = script.peek();
-            take(door, first == null ? something() : first);
+            take(endpoint, first == null ? something() : first);
         } else if (!done && plan.isOpened()) {
-            take(door, disabling());
+            take(endpoint, disabling());
         } else {
             pause(IDLE);
         }
     }
 
-    private void authenticate(Door door) {
+    private void authenticate(Endpoint endpoint) {
         var request = AuthenticateRequest.newBuilder()
                 .setName(Operation.ROOT)
                 .setPassword(password(Operation.ROOT))
                 .build();
-        ask(door, "", "", new Step<>(AuthGrpc.getAuthenticateMethod(), request), outcome -> {
+        ask(endpoint, "", "", new Step<>(AuthGrpc.getAuthenticateMethod(), request), outcome -> {
             switch (outcome) {
                 case Outcome.Answered(var response) -> pass.renew(((AuthenticateResponse) response).getToken());
                 case Outcome.Refused _ -> pass.renew("");
                 case Outcome.Unknown _ -> {}
             }
-            pause(outcome instanceof Outcome.Answered ? PAUSE : Site.AFTER_FAILURE);
+            pause(outcome instanceof Outcome.Answered ? PAUSE : WorkloadContext.AFTER_FAILURE);
         });
     }
 
-    private void take(Door door, Step<?, ?> step) {
-        ask(door, Operation.ROOT, pass.token(), step, outcome -> {
+    private void take(Endpoint endpoint, Step<?, ?> step) {
+        ask(endpoint, Operation.ROOT, pass.token(), step, outcome -> {
             switch (outcome) {
                 case Outcome.Answered _ -> {
                     script.remove(step);
@@ -152,13 +152,13 @@ final class Administrator {
                 }
                 case Outcome.Refused(var code, var text) -> {
                     pass.told(text);
-                    if (!RootPass.isForAToken(text) && code != io.grpc.Status.Code.UNAVAILABLE) {
+                    if (!RootToken.isForAToken(text) && code != io.grpc.Status.Code.UNAVAILABLE) {
                         script.remove(step);
                     }
                 }
                 case Outcome.Unknown _ -> {}
             }
-            pause(outcome instanceof Outcome.Answered ? PAUSE : Site.AFTER_FAILURE);
+            pause(outcome instanceof Outcome.Answered ? PAUSE : WorkloadContext.AFTER_FAILURE);
         });
     }
 
@@ -175,27 +175,28 @@ final class Administrator {
     }
 
     private <Q extends Message, A extends Message> void ask(
-            Door to, String user, String token, Step<Q, A> step, Consumer<Outcome> then) {
-        var entry = site.recorder().called(number, user, to.member(), step.request());
-        var headers = Exchange.headers(site.leader(), token);
-        var exchange = Exchange.<Q, A>begin(to.channel(), step.method(), headers, step.request(), _ -> {}, outcome -> {
-            site.recorder().ended(entry, outcome);
-            then.accept(outcome);
-        });
-        site.stage().in(site.profile().patience().any(site.random()), exchange::giveUp);
+            Endpoint to, String user, String token, Step<Q, A> step, Consumer<Outcome> then) {
+        var entry = context.recorder().called(number, user, to.member(), step.request());
+        var headers = UnaryCall.headers(context.leader(), token);
+        var unaryCall =
+                UnaryCall.<Q, A>begin(to.channel(), step.method(), headers, step.request(), _ -> {}, outcome -> {
+                    context.recorder().ended(entry, outcome);
+                    then.accept(outcome);
+                });
+        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
     }
 
     // ---- what is asked ----
 
     private Step<?, ?> something() {
         if (!on) {
-            return site.once(2) ? enabling() : change();
+            return context.once(2) ? enabling() : change();
         }
-        return site.once(15) ? disabling() : change();
+        return context.once(15) ? disabling() : change();
     }
 
     private Step<?, ?> change() {
-        return switch (site.random().nextInt(20)) {
+        return switch (context.random().nextInt(20)) {
             case 0, 1, 2, 3, 4, 5 -> grant(anyRole());
             case 6, 7, 8 -> revocation();
             case 9, 10, 11 -> roleGrant(anyUser(), anyRole());
@@ -206,7 +207,7 @@ final class Administrator {
                                 .setName(anyUser())
                                 .setRole(anyRole())
                                 .build());
-            case 14 -> site.once(3) ? additionWithoutPassword(anyUser()) : addition(anyUser());
+            case 14 -> context.once(3) ? additionWithoutPassword(anyUser()) : addition(anyUser());
             case 15 ->
                 new Step<>(
                         AuthGrpc.getUserDeleteMethod(),
@@ -214,7 +215,7 @@ final class Administrator {
             case 16 -> passwordChange(anyUser());
             case 17 -> roleAddition(anyRole());
             case 18 ->
-                site.once(2)
+                context.once(2)
                         ? new Step<>(
                                 AuthGrpc.getRoleDeleteMethod(),
                                 AuthRoleDeleteRequest.newBuilder()
@@ -226,7 +227,7 @@ final class Administrator {
                                         .setRole(anyRole())
                                         .build());
             default ->
-                site.once(2)
+                context.once(2)
                         ? new Step<>(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
                         : new Step<>(
                                 AuthGrpc.getUserGetMethod(),
@@ -302,7 +303,7 @@ final class Administrator {
                 AuthRoleGrantPermissionRequest.newBuilder()
                         .setName(role)
                         .setPerm(Permission.newBuilder()
-                                .setPermType(types[site.random().nextInt(types.length - 1)])
+                                .setPermType(types[context.random().nextInt(types.length - 1)])
                                 .setKey(range.key())
                                 .setRangeEnd(range.end()))
                         .build());
@@ -313,7 +314,7 @@ final class Administrator {
         if (granted.isEmpty()) {
             return grant(anyRole());
         }
-        var grant = granted.remove(site.random().nextInt(granted.size()));
+        var grant = granted.remove(context.random().nextInt(granted.size()));
         return new Step<>(
                 AuthGrpc.getRoleRevokePermissionMethod(),
                 AuthRoleRevokePermissionRequest.newBuilder()

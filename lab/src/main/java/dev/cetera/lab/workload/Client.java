@@ -27,36 +27,36 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes one call after another, mostly to the same member as long as that one answers.
 final class Client {
-    private final Site site;
+    private final WorkloadContext context;
     private final Workload.Plan plan;
     private final int number;
-    private @Nullable Door door;
+    private @Nullable Endpoint endpoint;
 
-    Client(Site site, Workload.Plan plan) {
-        this.site = site;
+    Client(WorkloadContext context, Workload.Plan plan) {
+        this.context = context;
         this.plan = plan;
-        this.number = site.recorder().newClient();
+        this.number = context.recorder().newClient();
     }
 
     void begin() {
-        pause(site.profile().pause());
+        pause(context.profile().pause());
     }
 
-    private void pause(Span length) {
-        site.stage().in(length.any(site.random()), this::next);
+    private void pause(DurationRange length) {
+        context.stage().in(length.any(context.random()), this::next);
     }
 
     private void next() {
         if (plan.isOver()) {
             return;
         }
-        if (door == null || site.once(20)) {
-            door = site.doors().any(site.random());
+        if (endpoint == null || context.once(20)) {
+            endpoint = context.doors().any(context.random());
         }
-        if (door == null) {
-            pause(Site.AFTER_FAILURE);
+        if (endpoint == null) {
+            pause(WorkloadContext.AFTER_FAILURE);
         } else {
-            act(door, site.profile().any(site.random()));
+            act(endpoint, context.profile().any(context.random()));
         }
     }
 
@@ -67,8 +67,9 @@ final class Client {
     }
 
     private void tryToReadAll() {
-        var to = site.doors().any(site.random());
-        Runnable again = () -> site.stage().in(Site.AFTER_FAILURE.any(site.random()), this::tryToReadAll);
+        var to = context.doors().any(context.random());
+        Runnable again =
+                () -> context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::tryToReadAll);
         if (to == null) {
             again.run();
             return;
@@ -86,7 +87,7 @@ final class Client {
         });
     }
 
-    private void act(Door to, Kind kind) {
+    private void act(Endpoint to, OperationKind kind) {
         var requests = plan.requests();
         switch (kind) {
             case PUT -> ask(to, KVGrpc.getPutMethod(), requests.put());
@@ -103,11 +104,11 @@ final class Client {
                         to,
                         LeaseGrpc.getLeaseRevokeMethod(),
                         LeaseRevokeRequest.newBuilder()
-                                .setID(site.lore().someLease())
+                                .setID(context.lore().someLease())
                                 .build());
             case KEEP_ALIVE -> {
-                plan.keepAlive(site.lore().someLease());
-                pause(site.profile().pause());
+                plan.keepAlive(context.lore().someLease());
+                pause(context.profile().pause());
             }
             case STATUS -> ask(to, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
             case HASH_KV -> ask(to, MaintenanceGrpc.getHashKVMethod(), requests.hash());
@@ -121,13 +122,13 @@ final class Client {
                         to,
                         MaintenanceGrpc.getMoveLeaderMethod(),
                         MoveLeaderRequest.newBuilder()
-                                .setTargetID(site.lore().someMember())
+                                .setTargetID(context.lore().someMember())
                                 .build());
         }
     }
 
     /// Reads a counter and adds one, unless it has changed since.
-    private void count(Door to, ByteString counter) {
+    private void count(Endpoint to, ByteString counter) {
         var read = RangeRequest.newBuilder().setKey(counter).build();
         ask(to, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {
             if (outcome instanceof Outcome.Answered(RangeResponse found) && !plan.isOver()) {
@@ -135,14 +136,14 @@ final class Client {
                         ? 0
                         : Long.parseLong(found.getKvs(0).getValue().toStringUtf8());
                 long modified = found.getKvsCount() == 0 ? 0 : found.getKvs(0).getModRevision();
-                raise(to, counter, Txns.raise(counter, modified, value));
+                raise(to, counter, TxnGenerator.raise(counter, modified, value));
             } else {
                 goOn(outcome);
             }
         });
     }
 
-    private void raise(Door to, ByteString counter, TxnRequest request) {
+    private void raise(Endpoint to, ByteString counter, TxnRequest request) {
         ask(to, KVGrpc.getTxnMethod(), request, _ -> {}, outcome -> {
             if (outcome instanceof Outcome.Answered(TxnResponse response) && response.getSucceeded()) {
                 plan.counts().raised(counter);
@@ -153,7 +154,7 @@ final class Client {
         });
     }
 
-    private void saveSnapshot(Door from) {
+    private void saveSnapshot(Endpoint from) {
         var pieces = new ArrayList<ByteString>();
         Consumer<SnapshotResponse> each = piece -> {
             if (plan.wantsSnapshots()) {
@@ -168,21 +169,22 @@ final class Client {
         });
     }
 
-    private <Q extends Message, A extends Message> void ask(Door to, MethodDescriptor<Q, A> method, Q request) {
+    private <Q extends Message, A extends Message> void ask(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
         ask(to, method, request, _ -> {}, this::goOn);
     }
 
     private <Q extends Message, A extends Message> void ask(
-            Door to, MethodDescriptor<Q, A> method, Q request, Consumer<A> each, Consumer<Outcome> then) {
-        var entry = site.recorder().called(number, to.member(), request);
-        var exchange = Exchange.begin(to.channel(), method, Exchange.headers(site.leader()), request, each, outcome -> {
-            site.recorder().ended(entry, outcome);
-            if (outcome instanceof Outcome.Answered(var response)) {
-                site.lore().hear(request, response);
-            }
-            then.accept(outcome);
-        });
-        site.stage().in(site.profile().patience().any(site.random()), exchange::giveUp);
+            Endpoint to, MethodDescriptor<Q, A> method, Q request, Consumer<A> each, Consumer<Outcome> then) {
+        var entry = context.recorder().called(number, to.member(), request);
+        var unaryCall =
+                UnaryCall.begin(to.channel(), method, UnaryCall.headers(context.leader()), request, each, outcome -> {
+                    context.recorder().ended(entry, outcome);
+                    if (outcome instanceof Outcome.Answered(var response)) {
+                        context.lore().hear(request, response);
+                    }
+                    then.accept(outcome);
+                });
+        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
     }
 
     private void goOn(Outcome outcome) {
@@ -192,8 +194,8 @@ final class Client {
             case Outcome.Unknown _ -> true;
         };
         if (turnedAway) {
-            door = null;
+            endpoint = null;
         }
-        pause(turnedAway ? Site.AFTER_FAILURE : site.profile().pause());
+        pause(turnedAway ? WorkloadContext.AFTER_FAILURE : context.profile().pause());
     }
 }

@@ -30,12 +30,12 @@ public record Profile(
         int keys,
         int counters,
         int leases,
-        Span pause,
-        Span patience,
+        DurationRange pause,
+        DurationRange patience,
         int largestValue,
         int leastTtl,
         int mostTtl,
-        Map<Kind, Integer> shares,
+        Map<OperationKind, Integer> shares,
         Progress progress,
         PastInTxns pastInTxns,
         int users) {
@@ -60,11 +60,11 @@ public record Profile(
     }
 
     /// Longer than anybody waits for the end of all calls.
-    private static final Span NO_END = Span.ofMillis(3_600_000, 3_600_000);
+    private static final DurationRange NO_END = DurationRange.ofMillis(3_600_000, 3_600_000);
 
     public Profile {
         // In the order of the kinds: the order of other maps is another one in each process.
-        var ordered = new EnumMap<Kind, Integer>(Kind.class);
+        var ordered = new EnumMap<OperationKind, Integer>(OperationKind.class);
         ordered.putAll(shares);
         shares = Collections.unmodifiableMap(ordered);
         if (clients < 1 || watchers < 0 || keys < 1 || counters < 1 || leases < 1 || leastTtl < 1 || users < 0) {
@@ -89,12 +89,12 @@ public record Profile(
             int keys,
             int counters,
             int leases,
-            Span pause,
-            Span patience,
+            DurationRange pause,
+            DurationRange patience,
             int largestValue,
             int leastTtl,
             int mostTtl,
-            Map<Kind, Integer> shares,
+            Map<OperationKind, Integer> shares,
             Progress progress) {
         this(
                 clients,
@@ -117,18 +117,18 @@ public record Profile(
     /// A bit of everything that leaves members where they are and what they are: no operators. The numbers
     /// vary.
     public static Profile usual(Random random) {
-        var shares = new EnumMap<Kind, Integer>(Kind.class);
-        shares.put(Kind.PUT, 24);
-        shares.put(Kind.DELETE, 6);
-        shares.put(Kind.TXN, 20);
-        shares.put(Kind.COUNT, 6);
-        shares.put(Kind.RANGE, 24);
-        shares.put(Kind.COMPACT, random.nextInt(4));
-        shares.put(Kind.GRANT, 6);
-        shares.put(Kind.KEEP_ALIVE, 3);
-        shares.put(Kind.TIME_TO_LIVE, 2);
-        shares.put(Kind.LEASES, 1);
-        shares.put(Kind.REVOKE, 2);
+        var shares = new EnumMap<OperationKind, Integer>(OperationKind.class);
+        shares.put(OperationKind.PUT, 24);
+        shares.put(OperationKind.DELETE, 6);
+        shares.put(OperationKind.TXN, 20);
+        shares.put(OperationKind.COUNT, 6);
+        shares.put(OperationKind.RANGE, 24);
+        shares.put(OperationKind.COMPACT, random.nextInt(4));
+        shares.put(OperationKind.GRANT, 6);
+        shares.put(OperationKind.KEEP_ALIVE, 3);
+        shares.put(OperationKind.TIME_TO_LIVE, 2);
+        shares.put(OperationKind.LEASES, 1);
+        shares.put(OperationKind.REVOKE, 2);
         return new Profile(
                 2 + random.nextInt(5),
                 2 + random.nextInt(6),
@@ -137,8 +137,8 @@ public record Profile(
                 random.nextInt(8) < 7 ? 4 + random.nextInt(9) : 60 + random.nextInt(30),
                 2,
                 4,
-                Span.ofMillis(1, 50 + random.nextInt(450)),
-                Span.ofMillis(100, 9_000),
+                DurationRange.ofMillis(1, 50 + random.nextInt(450)),
+                DurationRange.ofMillis(100, 9_000),
                 random.nextInt(5) == 0 ? 20_000 : 500,
                 1,
                 8,
@@ -147,7 +147,7 @@ public record Profile(
     }
 
     /// One of the kinds, as often as its share says.
-    Kind any(Random random) {
+    OperationKind any(Random random) {
         int place = random.nextInt(
                 shares.values().stream().mapToInt(Integer::intValue).sum());
         for (var share : shares.entrySet()) {
@@ -161,18 +161,18 @@ public record Profile(
 
     /// With a bit of what operators do as well.
     public Profile withOperators() {
-        return with(Kind.STATUS, 1)
-                .with(Kind.HASH_KV, 1)
-                .with(Kind.ALARM, 1)
-                .with(Kind.DEFRAGMENT, 1)
-                .with(Kind.SNAPSHOT, 1)
-                .with(Kind.MEMBERS, 1)
-                .with(Kind.MOVE_LEADER, 1);
+        return with(OperationKind.STATUS, 1)
+                .with(OperationKind.HASH_KV, 1)
+                .with(OperationKind.ALARM, 1)
+                .with(OperationKind.DEFRAGMENT, 1)
+                .with(OperationKind.SNAPSHOT, 1)
+                .with(OperationKind.MEMBERS, 1)
+                .with(OperationKind.MOVE_LEADER, 1);
     }
 
     /// With another share of a kind; 0 for none.
-    public Profile with(Kind kind, int share) {
-        var changed = new EnumMap<Kind, Integer>(Kind.class);
+    public Profile with(OperationKind kind, int share) {
+        var changed = new EnumMap<OperationKind, Integer>(OperationKind.class);
         changed.putAll(shares);
         changed.put(kind, share);
         return with(patience, changed, progress, pastInTxns, users);
@@ -185,7 +185,7 @@ public record Profile(
 
     /// Without what moves leaders or has a member write its file anew, and with endless patience.
     Profile inPeace() {
-        var still = with(Kind.MOVE_LEADER, 0).with(Kind.DEFRAGMENT, 0);
+        var still = with(OperationKind.MOVE_LEADER, 0).with(OperationKind.DEFRAGMENT, 0);
         return with(NO_END, still.shares, progress, pastInTxns, users);
     }
 
@@ -200,8 +200,8 @@ public record Profile(
     }
 
     private Profile with(
-            Span otherPatience,
-            Map<Kind, Integer> otherShares,
+            DurationRange otherPatience,
+            Map<OperationKind, Integer> otherShares,
             Progress otherProgress,
             PastInTxns otherPast,
             int otherUsers) {

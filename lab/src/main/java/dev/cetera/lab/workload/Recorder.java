@@ -52,7 +52,7 @@ final class Recorder {
     /// A watch, from its first stream on.
     static final class WatchEntry {
         private final int number;
-        private final List<LegEntry> legs = new ArrayList<>();
+        private final List<StreamEntry> legs = new ArrayList<>();
 
         private WatchEntry(int number) {
             this.number = number;
@@ -60,36 +60,36 @@ final class Recorder {
     }
 
     /// A stream of a watch.
-    static final class LegEntry {
+    static final class StreamEntry {
         private final String member;
         private final WatchCreateRequest request;
         private final long asked;
-        private final List<Watch.Told> told = new ArrayList<>();
+        private final List<Watch.TimedResponse> told = new ArrayList<>();
         private Watch.End end = Watch.End.HISTORY;
 
-        private LegEntry(String member, WatchCreateRequest request, long asked) {
+        private StreamEntry(String member, WatchCreateRequest request, long asked) {
             this.member = member;
             this.request = request;
             this.asked = asked;
         }
 
-        private Watch.Leg leg() {
-            return new Watch.Leg(member, request, asked, told, end);
+        private Watch.WatchStream leg() {
+            return new Watch.WatchStream(member, request, asked, told, end);
         }
     }
 
     /// In the place of a client, for what none of them did.
     private static final int NOBODY = -1;
 
-    private final Stage stage;
+    private final Scheduler scheduler;
     private final List<Entry> entries = new ArrayList<>();
     private final List<WatchEntry> watches = new ArrayList<>();
     private final List<String> strays = new ArrayList<>();
     private int clients;
     private int underWay;
 
-    Recorder(Stage stage) {
-        this.stage = stage;
+    Recorder(Scheduler scheduler) {
+        this.scheduler = scheduler;
     }
 
     // ---- calls ----
@@ -106,7 +106,7 @@ final class Recorder {
 
     /// @param user whose token the member is shown; empty for none
     Entry called(int client, String user, String member, Message request) {
-        var entry = new Entry(entries.size(), client, user, member, request, stage.now());
+        var entry = new Entry(entries.size(), client, user, member, request, scheduler.now());
         entries.add(entry);
         underWay++;
         return entry;
@@ -117,15 +117,15 @@ final class Recorder {
             throw new IllegalStateException("ended twice: " + entry.operation());
         }
         entry.outcome = outcome;
-        entry.ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : stage.now();
+        entry.ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : scheduler.now();
         underWay--;
     }
 
     /// A lease is gone. It stands in the history as if somebody had asked for it just then.
     void leaseEnded(long lease) {
         var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        var entry = new Entry(entries.size(), NOBODY, Operation.ROOT, "the log", request, stage.now());
-        entry.ended = stage.now();
+        var entry = new Entry(entries.size(), NOBODY, Operation.ROOT, "the log", request, scheduler.now());
+        entry.ended = scheduler.now();
         entry.outcome = new Outcome.Answered(
                 LeaseKeepAliveResponse.newBuilder().setID(lease).build());
         entries.add(entry);
@@ -144,15 +144,15 @@ final class Recorder {
         return watch;
     }
 
-    LegEntry asked(WatchEntry watch, String member, WatchCreateRequest request) {
-        var leg = new LegEntry(member, request, stage.now());
+    StreamEntry asked(WatchEntry watch, String member, WatchCreateRequest request) {
+        var leg = new StreamEntry(member, request, scheduler.now());
         watch.legs.add(leg);
         return leg;
     }
 
     /// @param at when it came, which may be a while ago
-    void told(LegEntry leg, long at, WatchResponse response) {
-        leg.told.add(new Watch.Told(at, response));
+    void told(StreamEntry leg, long at, WatchResponse response) {
+        leg.told.add(new Watch.TimedResponse(at, response));
     }
 
     /// A response that belongs to no watch that was ever asked for.
@@ -160,7 +160,7 @@ final class Recorder {
         strays.add(member + ": " + response);
     }
 
-    void ended(LegEntry leg, Watch.End end) {
+    void ended(StreamEntry leg, Watch.End end) {
         leg.end = end;
     }
 
@@ -180,25 +180,25 @@ final class Recorder {
                 watches.stream()
                         .map(watch -> new Watch(
                                 watch.number,
-                                watch.legs.stream().map(LegEntry::leg).toList()))
+                                watch.legs.stream().map(StreamEntry::leg).toList()))
                         .toList(),
                 settled,
                 members);
     }
 
-    Tally tally() {
-        var rows = new EnumMap<Kind, Tally.Row>(Kind.class);
+    OutcomeCounts tally() {
+        var rows = new EnumMap<OperationKind, OutcomeCounts.Row>(OperationKind.class);
         for (var entry : entries) {
             var outcome = entry.outcome;
             if (outcome != null && entry.client != NOBODY) {
-                rows.merge(Kind.of(entry.request), Tally.Row.of(outcome), Tally.Row::plus);
+                rows.merge(OperationKind.of(entry.request), OutcomeCounts.Row.of(outcome), OutcomeCounts.Row::plus);
             }
         }
         var legs = watches.stream().flatMap(watch -> watch.legs.stream()).toList();
         long events = legs.stream()
                 .flatMap(leg -> leg.told.stream())
-                .mapToLong(told -> told.response().getEventsCount())
+                .mapToLong(timedResponse -> timedResponse.response().getEventsCount())
                 .sum();
-        return new Tally(rows, watches.size(), legs.size(), events);
+        return new OutcomeCounts(rows, watches.size(), legs.size(), events);
     }
 }

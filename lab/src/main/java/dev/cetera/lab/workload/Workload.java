@@ -11,15 +11,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// All clients together. Confined to its [Stage].
+/// All clients together. Confined to its [Scheduler].
 public final class Workload {
     private final Plan plan;
-    private final Site site;
+    private final WorkloadContext context;
     private final Recorder recorder;
     private final Counts counts = new Counts();
-    private final List<WatchLine> lines = new ArrayList<>();
-    private final RootPass pass = new RootPass();
-    private final Doors doors;
+    private final List<WatchClient> lines = new ArrayList<>();
+    private final RootToken pass = new RootToken();
+    private final Endpoints endpoints;
     private @Nullable Administrator administrator;
     private @Nullable BiConsumer<String, ByteString> snapshots;
     private Consumer<String> silence = _ -> {};
@@ -35,23 +35,23 @@ public final class Workload {
     /// @param open         times that it may have been, or may still be
     public record Count(long acknowledged, long open) {}
 
-    public Workload(Stage stage, Doors doors, Profile profile, Random random) {
-        this.recorder = new Recorder(stage);
-        this.doors = doors;
+    public Workload(Scheduler scheduler, Endpoints endpoints, Profile profile, Random random) {
+        this.recorder = new Recorder(scheduler);
+        this.endpoints = endpoints;
         this.profile = profile;
-        this.site = new Site(
-                stage,
-                profile.users() == 0 ? doors : this::anyForRoot,
+        this.context = new WorkloadContext(
+                scheduler,
+                profile.users() == 0 ? endpoints : this::anyForRoot,
                 () -> this.profile,
                 random,
-                new Lore(profile.leases(), random),
+                new ObservedState(profile.leases(), random),
                 recorder);
         this.plan = new Plan();
     }
 
-    private @Nullable Door anyForRoot(Random random) {
-        var door = doors.any(random);
-        return door == null ? null : new Door(door.member(), pass.on(door.channel()));
+    private @Nullable Endpoint anyForRoot(Random random) {
+        var endpoint = endpoints.any(random);
+        return endpoint == null ? null : new Endpoint(endpoint.member(), pass.on(endpoint.channel()));
     }
 
     /// The same way, for whoever wants to be root at its end whether access control is on or off.
@@ -59,11 +59,13 @@ public final class Workload {
         return pass.on(channel);
     }
 
-    /// What clients have in common beyond their [Site].
+    /// What clients have in common beyond their [WorkloadContext].
     final class Plan {
-        private final Keyspace keys = new Keyspace(site.profile(), site.random());
-        private final Requests requests = new Requests(site.profile(), keys, site.lore(), site.random());
-        private final Txns txns = new Txns(site.profile().pastInTxns(), keys, site.lore(), requests, site.random());
+        private final Keyspace keys = new Keyspace(context.profile(), context.random());
+        private final RequestGenerator requests =
+                new RequestGenerator(context.profile(), keys, context.lore(), context.random());
+        private final TxnGenerator txnGenerator =
+                new TxnGenerator(context.profile().pastInTxns(), keys, context.lore(), requests, context.random());
 
         /// Nothing new is begun.
         boolean isOver() {
@@ -79,12 +81,12 @@ public final class Workload {
             return keys;
         }
 
-        Requests requests() {
+        RequestGenerator requests() {
             return requests;
         }
 
-        Txns txns() {
-            return txns;
+        TxnGenerator txns() {
+            return txnGenerator;
         }
 
         Counts counts() {
@@ -103,9 +105,9 @@ public final class Workload {
 
         /// Has a lease kept alive for a while, unless enough are.
         void keepAlive(long lease) {
-            if (keepers < site.profile().clients()) {
+            if (keepers < context.profile().clients()) {
                 keepers++;
-                new Keeper(site, this, lease, () -> keepers--).begin();
+                new KeepAliveClient(context, this, lease, () -> keepers--).begin();
             }
         }
 
@@ -141,34 +143,34 @@ public final class Workload {
     /// Lets all clients begin. Once only.
     public void begin() {
         for (int i = 0; i < profile.clients(); i++) {
-            new Client(site, plan).begin();
+            new Client(context, plan).begin();
         }
         if (profile.users() > 0) {
-            var one = new Administrator(site, plan, doors, pass);
+            var one = new Administrator(context, plan, endpoints, pass);
             administrator = one;
             one.begin();
             for (int i = 0; i < profile.users(); i++) {
-                new Guest(site, plan, doors, one, Administrator.user(i)).begin();
+                new RestrictedUser(context, plan, endpoints, one, Administrator.user(i)).begin();
             }
         }
         if (profile.watchers() > 0) {
-            lines.add(new WatchLine(site, plan, 1, WatchLine.Manner.WITNESS));
+            lines.add(new WatchClient(context, plan, 1, WatchClient.Mode.WITNESS));
         }
         for (int i = 0; i < profile.watchStreams(); i++) {
             int size = profile.watchers() / profile.watchStreams()
                     + (i < profile.watchers() % profile.watchStreams() ? 1 : 0);
             if (size > 0) {
-                lines.add(new WatchLine(site, plan, size, WatchLine.Manner.VARIED));
+                lines.add(new WatchClient(context, plan, size, WatchClient.Mode.VARIED));
             }
         }
-        lines.forEach(WatchLine::begin);
+        lines.forEach(WatchClient::begin);
     }
 
     /// Lets clients ask for compactions more often or more seldom from now on.
     ///
     /// @param share as in [Profile#shares]; 0 for never
     public void compact(int share) {
-        profile = profile.with(Kind.COMPACT, share);
+        profile = profile.with(OperationKind.COMPACT, share);
     }
 
     /// From now on nobody asks for what moves leaders or has a member write its file anew, and nobody gives up a
@@ -194,7 +196,7 @@ public final class Workload {
     /// history shows at its end whether all that was acknowledged is still there. For after [#end], when
     /// troubles are over.
     public void readAll() {
-        new Client(site, plan).readAll();
+        new Client(context, plan).readAll();
     }
 
     /// After [#end]: every call has its outcome, and nobody is asked who he is.
@@ -206,7 +208,7 @@ public final class Workload {
     /// The store has come to a revision by itself, as when leases run out: watches are to be told of that,
     /// too.
     public void reached(long revision) {
-        site.lore().reached(revision);
+        context.lore().reached(revision);
     }
 
     /// A lease is gone for whoever asks from now on. Clients seldom notice that by themselves: most leases have no
@@ -223,7 +225,7 @@ public final class Workload {
     ///                               nobody asked for
     public boolean isSettled() {
         recorder.requireNoStrays();
-        return isIdle() && lines.stream().allMatch(WatchLine::isSettled);
+        return isIdle() && lines.stream().allMatch(WatchClient::isSettled);
     }
 
     /// All of it until now.
@@ -235,7 +237,7 @@ public final class Workload {
     }
 
     /// What was done until now.
-    public Tally tally() {
+    public OutcomeCounts tally() {
         return recorder.tally();
     }
 

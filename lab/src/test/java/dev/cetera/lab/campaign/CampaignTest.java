@@ -35,7 +35,7 @@ class CampaignTest {
                         evidence.directory(),
                         // A test leaves no file system mounted, and needs no package that few have.
                         Set.of(),
-                        Settings.Leavings.DELETED),
+                        Settings.FileRetention.DELETED),
                 System.out::println);
         System.out.println(report);
         assertThat(report).contains("1 round: all promises kept");

@@ -2,18 +2,18 @@ package dev.cetera.lab.campaign;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.workload.Kind;
-import dev.cetera.lab.workload.Tally;
+import dev.cetera.lab.workload.OperationKind;
+import dev.cetera.lab.workload.OutcomeCounts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-    private static final Tale ONE = new Tale(
+    private static final CampaignStats ONE = new CampaignStats(
             1,
             0,
-            Map.of(Kind.PUT, new Tally.Row(1000, 20, 3)),
+            Map.of(OperationKind.PUT, new OutcomeCounts.Row(1000, 20, 3)),
             Map.of("kill one", 2),
             List.of(Duration.ofMillis(1500)),
             List.of(),
@@ -24,10 +24,14 @@ class ReportTest {
 
     @Test
     void roundsAddUp() {
-        Tale more = new Tale(
+        CampaignStats more = new CampaignStats(
                 1,
                 1,
-                Map.of(Kind.PUT, new Tally.Row(1, 2, 3), Kind.KEEP_ALIVE, new Tally.Row(4, 0, 0)),
+                Map.of(
+                        OperationKind.PUT,
+                        new OutcomeCounts.Row(1, 2, 3),
+                        OperationKind.KEEP_ALIVE,
+                        new OutcomeCounts.Row(4, 0, 0)),
                 Map.of("kill one", 1, "one deaf", 1),
                 List.of(Duration.ofMillis(500)),
                 List.of(Duration.ofSeconds(2)),
@@ -35,9 +39,9 @@ class ReportTest {
                 1,
                 1,
                 0);
-        Tale both = Tale.NONE.plus(ONE).plus(more);
+        CampaignStats both = CampaignStats.NONE.plus(ONE).plus(more);
         assertThat(both.faultCount()).isEqualTo(4);
-        assertThat(both.calls().get(Kind.PUT)).isEqualTo(new Tally.Row(1001, 22, 6));
+        assertThat(both.calls().get(OperationKind.PUT)).isEqualTo(new OutcomeCounts.Row(1001, 22, 6));
         assertThat(Report.of(both).replaceAll(" +", " "))
                 .contains("put 1,001 22 6\n")
                 .contains("keep alive 4 0 0\n")

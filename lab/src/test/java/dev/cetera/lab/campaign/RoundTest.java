@@ -30,7 +30,7 @@ class RoundTest {
                 SEED,
                 directory,
                 Set.of(),
-                Settings.Leavings.DELETED);
+                Settings.FileRetention.DELETED);
     }
 
     private void fails() {

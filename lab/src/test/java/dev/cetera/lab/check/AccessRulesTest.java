@@ -1,9 +1,9 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.Scene.bytes;
-import static dev.cetera.lab.check.Scene.delete;
-import static dev.cetera.lab.check.Scene.get;
-import static dev.cetera.lab.check.Scene.put;
+import static dev.cetera.lab.check.HistoryBuilder.bytes;
+import static dev.cetera.lab.check.HistoryBuilder.delete;
+import static dev.cetera.lab.check.HistoryBuilder.get;
+import static dev.cetera.lab.check.HistoryBuilder.put;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 

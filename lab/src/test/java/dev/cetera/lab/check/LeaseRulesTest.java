@@ -1,11 +1,11 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.Improvised.SECOND;
-import static dev.cetera.lab.check.Scene.all;
-import static dev.cetera.lab.check.Scene.get;
-import static dev.cetera.lab.check.Scene.grant;
-import static dev.cetera.lab.check.Scene.put;
-import static dev.cetera.lab.check.Scene.revoke;
+import static dev.cetera.lab.check.HistoryBuilder.all;
+import static dev.cetera.lab.check.HistoryBuilder.get;
+import static dev.cetera.lab.check.HistoryBuilder.grant;
+import static dev.cetera.lab.check.HistoryBuilder.put;
+import static dev.cetera.lab.check.HistoryBuilder.revoke;
+import static dev.cetera.lab.check.RandomHistory.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -23,22 +23,24 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LeaseRulesTest {
-    private static final Slack STRICT = new Slack(0, SECOND, List.of());
+    private static final TimeTolerance STRICT = new TimeTolerance(0, SECOND, List.of());
 
     /// Nobody ever lags.
-    private static final Slack CALM = Slack.calmSince(-10 * SECOND, 0, SECOND);
+    private static final TimeTolerance CALM = TimeTolerance.calmSince(-10 * SECOND, 0, SECOND);
 
     /// Lease 7 of ten seconds with key a.
-    private final Scene scene =
-            new Scene().does(grant(7, 10)).does(put("a", "1").setLease(7).build());
+    private final HistoryBuilder historyBuilder = new HistoryBuilder()
+            .does(grant(7, 10))
+            .does(put("a", "1").setLease(7).build());
 
-    private void isRight(Slack slack) {
-        assertThatCode(() -> Checks.checkOnce(scene.history(), slack)).doesNotThrowAnyException();
+    private void isRight(TimeTolerance timeTolerance) {
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), timeTolerance))
+                .doesNotThrowAnyException();
     }
 
-    private void breaks(Slack slack) {
+    private void breaks(TimeTolerance timeTolerance) {
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(scene.history(), slack))
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), timeTolerance))
                 .satisfies(violation -> assertThat(violation.guarantee())
                         .as(violation.getMessage())
                         .isEqualTo("LeaseRules"));
@@ -46,20 +48,21 @@ class LeaseRulesTest {
 
     @Test
     void aLeaseEndsWhenItsTimeIsOver() {
-        scene.pause(10 * SECOND).endsLease(7).does(get("a"));
+        historyBuilder.pause(10 * SECOND).endsLease(7).does(get("a"));
         isRight(STRICT);
     }
 
     @Test
     void aLeaseThatEndsTooEarlyIsNoticed() {
-        scene.pause(8 * SECOND).endsLease(7).does(get("a"));
+        historyBuilder.pause(8 * SECOND).endsLease(7).does(get("a"));
         breaks(STRICT);
     }
 
     @Test
     void aRevisionThatNobodySawIsTheEndOfALeaseThatMayEnd() {
-        scene.does(grant(9, 2)).does(put("b", "1").setLease(9).build());
-        scene.pause(3 * SECOND)
+        historyBuilder.does(grant(9, 2)).does(put("b", "1").setLease(9).build());
+        historyBuilder
+                .pause(3 * SECOND)
                 .endsLease(9)
                 .does(put("a", "2").build())
                 .does(put("b", "2").build());
@@ -68,8 +71,9 @@ class LeaseRulesTest {
 
     @Test
     void aRevisionThatCanOnlyBeTheEndOfALeaseThatMayNotEndIsNoticed() {
-        scene.does(grant(9, 10)).does(put("b", "1").setLease(9).build());
-        scene.pause(3 * SECOND)
+        historyBuilder.does(grant(9, 10)).does(put("b", "1").setLease(9).build());
+        historyBuilder
+                .pause(3 * SECOND)
                 .endsLease(9)
                 .does(put("a", "2").build())
                 .does(put("b", "2").build());
@@ -78,57 +82,63 @@ class LeaseRulesTest {
 
     @Test
     void aSlowClockMayEndItABitEarly() {
-        scene.pause(9 * SECOND).endsLease(7).does(get("a"));
-        isRight(new Slack(0.2, SECOND, List.of()));
-        breaks(new Slack(0.01, SECOND, List.of()));
+        historyBuilder.pause(9 * SECOND).endsLease(7).does(get("a"));
+        isRight(new TimeTolerance(0.2, SECOND, List.of()));
+        breaks(new TimeTolerance(0.01, SECOND, List.of()));
     }
 
     @Test
     void aLeaseThatEndsTooEarlyAfterARenewalIsNoticed() {
-        scene.pause(6 * SECOND).renews(7, 10).pause(6 * SECOND).endsLease(7).does(get("a"));
+        historyBuilder
+                .pause(6 * SECOND)
+                .renews(7, 10)
+                .pause(6 * SECOND)
+                .endsLease(7)
+                .does(get("a"));
         breaks(STRICT);
     }
 
     @Test
     void aLeaseWithoutKeysThatEndsTooEarlyIsNoticed() {
-        scene.does(grant(8, 10)).pause(SECOND).renews(8, 0);
+        historyBuilder.does(grant(8, 10)).pause(SECOND).renews(8, 0);
         breaks(STRICT);
     }
 
     @Test
     void whoRevokesALeaseMayEndItEarly() {
-        scene.pause(SECOND).does(revoke(7)).does(get("a")).renews(7, 0);
+        historyBuilder.pause(SECOND).does(revoke(7)).does(get("a")).renews(7, 0);
         isRight(STRICT);
     }
 
     @Test
     void aRevocationOfUnknownOutcomeMayHaveEndedIt() {
-        scene.pause(SECOND).doesUnseen(revoke(7)).does(get("a"));
+        historyBuilder.pause(SECOND).doesUnseen(revoke(7)).does(get("a"));
         isRight(STRICT);
     }
 
     @Test
     void aLeaseThatLivesOnIsNoticed() {
-        scene.pause(12 * SECOND).does(get("a"));
+        historyBuilder.pause(12 * SECOND).does(get("a"));
         breaks(STRICT);
     }
 
     @Test
     void aLeaseThatLivesOnIsNoticedInTheEnd() {
-        scene.watch(all(2), scene.created(), scene.events(2));
-        scene.pause(12 * SECOND).does(get("b")).settled();
+        historyBuilder.watch(all(2), historyBuilder.created(), historyBuilder.events(2));
+        historyBuilder.pause(12 * SECOND).does(get("b")).settled();
         breaks(STRICT);
     }
 
     @Test
     void aRenewalProlongsIt() {
-        scene.pause(6 * SECOND).renews(7, 10).pause(9 * SECOND).does(get("a"));
+        historyBuilder.pause(6 * SECOND).renews(7, 10).pause(9 * SECOND).does(get("a"));
         isRight(STRICT);
     }
 
     @Test
     void aRenewalOfUnknownOutcomeMayHaveProlongedIt() {
-        scene.pause(6 * SECOND)
+        historyBuilder
+                .pause(6 * SECOND)
                 .loses(LeaseKeepAliveRequest.newBuilder().setID(7).build())
                 .pause(9 * SECOND)
                 .does(get("a"));
@@ -137,88 +147,92 @@ class LeaseRulesTest {
 
     @Test
     void aNewLeaderProlongsIt() {
-        scene.pause(12 * SECOND).does(get("a"));
-        isRight(new Slack(0, SECOND, List.of(new Slack.Upheaval(5 * SECOND, 6 * SECOND))));
-        isRight(Slack.calmSince(5 * SECOND, 0, SECOND));
-        breaks(Slack.calmSince(-SECOND, 0, SECOND));
+        historyBuilder.pause(12 * SECOND).does(get("a"));
+        isRight(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(5 * SECOND, 6 * SECOND))));
+        isRight(TimeTolerance.calmSince(5 * SECOND, 0, SECOND));
+        breaks(TimeTolerance.calmSince(-SECOND, 0, SECOND));
     }
 
     @Test
     void aLeaderThatComesAfterTheEndProlongsNothing() {
-        scene.pause(15 * SECOND).does(get("a"));
-        breaks(new Slack(0, SECOND, List.of(new Slack.Upheaval(13 * SECOND, 13 * SECOND))));
+        historyBuilder.pause(15 * SECOND).does(get("a"));
+        breaks(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(13 * SECOND, 13 * SECOND))));
     }
 
     @Test
     void aRenewalAfterTheEndIsNoticed() {
-        scene.pause(10 * SECOND).endsLease(7).does(get("a")).renews(7, 10);
+        historyBuilder.pause(10 * SECOND).endsLease(7).does(get("a")).renews(7, 10);
         breaks(STRICT);
     }
 
     @Test
     void aRenewalAfterARevocationIsNoticed() {
-        scene.does(revoke(7)).renews(7, 10);
+        historyBuilder.does(revoke(7)).renews(7, 10);
         breaks(STRICT);
     }
 
     @Test
     void aLeaseMayBeGrantedAnew() {
-        scene.does(revoke(7)).does(grant(7, 5)).renews(7, 5);
+        historyBuilder.does(revoke(7)).does(grant(7, 5)).renews(7, 5);
         isRight(STRICT);
     }
 
     @Test
     void aRevocationForALifeThatWasOverMayEndTheNext() {
-        scene.pause(10 * SECOND)
+        historyBuilder
+                .pause(10 * SECOND)
                 .does(revoke(7))
                 .does(grant(7, 5))
                 .does(put("a", "2").setLease(7).build());
-        scene.endsLease(7).does(get("a"));
+        historyBuilder.endsLease(7).does(get("a"));
         isRight(STRICT);
     }
 
     @Test
     void aRevocationForALifeThatWasOverComesSoonOrNotAtAll() {
-        scene.pause(10 * SECOND)
+        historyBuilder
+                .pause(10 * SECOND)
                 .does(revoke(7))
                 .does(grant(7, 5))
                 .does(put("a", "2").setLease(7).build());
-        scene.pause(2 * SECOND).does(get("a")).endsLease(7).does(get("a"));
+        historyBuilder.pause(2 * SECOND).does(get("a")).endsLease(7).does(get("a"));
         breaks(STRICT);
     }
 
     @Test
     void aLifeThatWasNotOverIsNoReasonToEndTheNext() {
-        scene.pause(8 * SECOND)
+        historyBuilder
+                .pause(8 * SECOND)
                 .does(revoke(7))
                 .does(grant(7, 5))
                 .does(put("a", "2").setLease(7).build());
-        scene.endsLease(7).does(get("a"));
+        historyBuilder.endsLease(7).does(get("a"));
         breaks(STRICT);
     }
 
     @Test
     void aRenewalThatWasCalledBeforeTheEndMayBeToldAfterIt() {
-        scene.renews(7, 10).does(revoke(7));
-        var history = scene.history();
+        historyBuilder.renews(7, 10).does(revoke(7));
+        var history = historyBuilder.history();
         var renewal = history.operations().get(2);
-        var late = Spoiled.at(renewal, renewal.called(), scene.now());
-        assertThatCode(() -> Checks.checkOnce(Spoiled.operation(history, late), STRICT))
+        var late = CorruptedHistory.at(renewal, renewal.called(), historyBuilder.now());
+        assertThatCode(() -> Checks.checkOnce(CorruptedHistory.operation(history, late), STRICT))
                 .doesNotThrowAnyException();
     }
 
     @Test
     void whoMeetsALeaseThatWasGrantedAnewMayHaveAskedBefore() {
-        scene.does(grant(9, 2)).pause(5 * SECOND).endsLease(9);
-        long before = scene.now();
-        scene.pause(SECOND).does(grant(9, 2)).does(grant(9, 2));
-        var history = scene.history();
+        historyBuilder.does(grant(9, 2)).pause(5 * SECOND).endsLease(9);
+        long before = historyBuilder.now();
+        historyBuilder.pause(SECOND).does(grant(9, 2)).does(grant(9, 2));
+        var history = historyBuilder.history();
         var refused = history.operations().getLast();
         assertThat(refused.outcome()).isInstanceOf(Outcome.Refused.class);
         assertThatCode(() -> Checks.checkOnce(
-                        Spoiled.operation(history, Spoiled.at(refused, before, refused.ended())), STRICT))
+                        CorruptedHistory.operation(history, CorruptedHistory.at(refused, before, refused.ended())),
+                        STRICT))
                 .doesNotThrowAnyException();
-        var tooEarly = Spoiled.operation(history, Spoiled.at(refused, before, before + 1));
+        var tooEarly = CorruptedHistory.operation(history, CorruptedHistory.at(refused, before, before + 1));
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Checks.checkOnce(tooEarly, STRICT))
                 .withMessageContaining("it should have ended long ago");
@@ -226,40 +240,42 @@ class LeaseRulesTest {
 
     @Test
     void aTimeThatWasNotGrantedIsNoticed() {
-        scene.renews(7, 11);
+        historyBuilder.renews(7, 11);
         breaks(STRICT);
     }
 
     @Test
     void anAnswerForAnotherLeaseIsNoticed() {
-        scene.claims(
+        historyBuilder.claims(
                 LeaseKeepAliveRequest.newBuilder().setID(7).build(),
                 LeaseKeepAliveResponse.newBuilder()
-                        .setHeader(Improvised.header(2))
+                        .setHeader(RandomHistory.header(2))
                         .setID(8)
                         .setTTL(10)
                         .build());
         breaks(STRICT);
     }
 
-    private Scene asks(LeaseTimeToLiveResponse.Builder response) {
-        return scene.claims(
+    private HistoryBuilder asks(LeaseTimeToLiveResponse.Builder response) {
+        return historyBuilder.claims(
                 LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build(),
-                response.setHeader(Improvised.header(2)).setID(7).build());
+                response.setHeader(RandomHistory.header(2)).setID(7).build());
     }
 
     @Test
     void theKeysOfALeaseAreThoseThatWereAttached() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(Scene.bytes("a")));
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
         isRight(STRICT);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(Scene.bytes("b")));
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
         breaks(STRICT);
     }
 
     @Test
     void theLeaderThatNamesTheKeysMayBeAheadOfTheMemberThatIsAsked() {
-        scene.does(put("b", "1").setLease(7).build()).does(put("a", "2").build());
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(Scene.bytes("b")));
+        historyBuilder
+                .does(put("b", "1").setLease(7).build())
+                .does(put("a", "2").build());
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
         isRight(STRICT);
     }
 
@@ -268,56 +284,56 @@ class LeaseRulesTest {
         asks(LeaseTimeToLiveResponse.newBuilder()
                         .setTTL(9)
                         .setGrantedTTL(10)
-                        .addKeys(Scene.bytes("a"))
-                        .addKeys(Scene.bytes("b")))
+                        .addKeys(HistoryBuilder.bytes("a"))
+                        .addKeys(HistoryBuilder.bytes("b")))
                 .does(put("b", "1").setLease(7).build());
         breaks(STRICT);
     }
 
     @Test
     void moreTimeThanWasGrantedIsNoticed() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(19).setGrantedTTL(10).addKeys(Scene.bytes("a")));
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(19).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
         breaks(STRICT);
     }
 
     @Test
     void lessTimeThanThereMustBeIsNoticedWhileNobodyLags() {
-        scene.pause(2 * SECOND);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(Scene.bytes("a")));
+        historyBuilder.pause(2 * SECOND);
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
         isRight(CALM);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(Scene.bytes("a")));
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
         isRight(STRICT);
         breaks(CALM);
     }
 
     @Test
     void aLeaseThatIsGoneHasNoKeys() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(Scene.bytes("a")));
+        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(HistoryBuilder.bytes("a")));
         breaks(STRICT);
     }
 
     @Test
     void aLeaseThatNobodyAskedForIsNoticed() {
-        scene.claims(
+        historyBuilder.claims(
                 LeaseLeasesRequest.getDefaultInstance(),
                 LeaseLeasesResponse.newBuilder()
-                        .setHeader(Improvised.header(2))
+                        .setHeader(RandomHistory.header(2))
                         .addLeases(LeaseStatus.newBuilder().setID(9))
                         .build());
         breaks(STRICT);
     }
 
     private void lists(long... leases) {
-        var response = LeaseLeasesResponse.newBuilder().setHeader(Improvised.header(2));
+        var response = LeaseLeasesResponse.newBuilder().setHeader(RandomHistory.header(2));
         for (long lease : leases) {
             response.addLeases(LeaseStatus.newBuilder().setID(lease));
         }
-        scene.claims(LeaseLeasesRequest.getDefaultInstance(), response.build());
+        historyBuilder.claims(LeaseLeasesRequest.getDefaultInstance(), response.build());
     }
 
     @Test
     void aLeaseThatIsMissingInAListIsNoticedWhileNobodyLags() {
-        scene.pause(2 * SECOND);
+        historyBuilder.pause(2 * SECOND);
         lists(7);
         isRight(CALM);
         lists();
@@ -327,15 +343,15 @@ class LeaseRulesTest {
 
     @Test
     void aLeaseThatMayHaveEndedNeedsNotBeListed() {
-        scene.pause(10 * SECOND);
+        historyBuilder.pause(10 * SECOND);
         lists();
         isRight(CALM);
     }
 
     @Test
     void timesAreNeverAfterTheEndOfTime() {
-        assertThat(scene.history().operations()).allMatch(operation -> operation.ended() < Operation.NEVER);
-        scene.pause(12 * SECOND).does(get("a"));
-        isRight(new Slack(0, SECOND, List.of(new Slack.Upheaval(0, Long.MAX_VALUE))));
+        assertThat(historyBuilder.history().operations()).allMatch(operation -> operation.ended() < Operation.NEVER);
+        historyBuilder.pause(12 * SECOND).does(get("a"));
+        isRight(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(0, Long.MAX_VALUE))));
     }
 }

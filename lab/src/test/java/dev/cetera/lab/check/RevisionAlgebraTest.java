@@ -1,9 +1,9 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.Scene.all;
-import static dev.cetera.lab.check.Scene.get;
-import static dev.cetera.lab.check.Scene.progress;
-import static dev.cetera.lab.check.Scene.put;
+import static dev.cetera.lab.check.HistoryBuilder.all;
+import static dev.cetera.lab.check.HistoryBuilder.get;
+import static dev.cetera.lab.check.HistoryBuilder.progress;
+import static dev.cetera.lab.check.HistoryBuilder.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -20,30 +20,32 @@ import org.junit.jupiter.api.Test;
 
 class RevisionAlgebraTest {
     /// Key a with versions 1 and 2, then a read of it.
-    private final Scene scene =
-            new Scene().does(put("a", "1").build()).does(put("a", "2").build()).does(get("a"));
+    private final HistoryBuilder historyBuilder = new HistoryBuilder()
+            .does(put("a", "1").build())
+            .does(put("a", "2").build())
+            .does(get("a"));
 
     private static void breaks(History history) {
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(history, Improvised.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.SLACK))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
     }
 
     /// The read shows the key in another way.
     private History showing(UnaryOperator<KeyValue.Builder> change) {
-        var kv = scene.event(3).getKv().toBuilder();
+        var kv = historyBuilder.event(3).getKv().toBuilder();
         var response = RangeResponse.newBuilder()
-                .setHeader(Improvised.header(3))
+                .setHeader(RandomHistory.header(3))
                 .setCount(1)
                 .addKvs(change.apply(kv));
-        var history = scene.history();
-        return Spoiled.answer(history, history.operations().getLast(), response.build());
+        var history = historyBuilder.history();
+        return CorruptedHistory.answer(history, history.operations().getLast(), response.build());
     }
 
     private History header(int operation, UnaryOperator<ResponseHeader.Builder> change) {
-        var history = scene.history();
-        var header = change.apply(Improvised.header(2 + operation).toBuilder());
-        return Spoiled.answer(
+        var history = historyBuilder.history();
+        var header = change.apply(RandomHistory.header(2 + operation).toBuilder());
+        return CorruptedHistory.answer(
                 history,
                 history.operations().get(operation),
                 PutResponse.newBuilder().setHeader(header).build());
@@ -51,7 +53,7 @@ class RevisionAlgebraTest {
 
     @Test
     void aRightHistoryIsRight() {
-        assertThatCode(() -> RevisionAlgebra.check(scene.history())).doesNotThrowAnyException();
+        assertThatCode(() -> RevisionAlgebra.check(historyBuilder.history())).doesNotThrowAnyException();
     }
 
     @Test
@@ -77,11 +79,11 @@ class RevisionAlgebraTest {
     @Test
     void twoIdsOfOneMemberAreNoticed() {
         var once = header(0, header -> header.setMemberId(5));
-        var twice = Spoiled.answer(
+        var twice = CorruptedHistory.answer(
                 once,
                 once.operations().get(1),
                 PutResponse.newBuilder()
-                        .setHeader(Improvised.header(3).toBuilder().setMemberId(6))
+                        .setHeader(RandomHistory.header(3).toBuilder().setMemberId(6))
                         .build());
         breaks(twice);
     }
@@ -103,41 +105,41 @@ class RevisionAlgebraTest {
 
     @Test
     void twoValuesOfOneRevisionAreNoticed() {
-        scene.does(get("a"));
-        breaks(showing(kv -> kv.setValue(Scene.bytes("9"))));
+        historyBuilder.does(get("a"));
+        breaks(showing(kv -> kv.setValue(HistoryBuilder.bytes("9"))));
     }
 
     @Test
     void aMemberThatShowsLessThanBeforeIsNoticedWhileItLives() {
         var read = get("a").toBuilder().setSerializable(true).build();
-        var old = new Scene().does(put("a", "1").build()).state();
-        scene.does(read).claimsAsOf(old, read);
+        var old = new HistoryBuilder().does(put("a", "1").build()).state();
+        historyBuilder.does(read).claimsAsOf(old, read);
         // Perhaps it has started again in between.
-        assertThatCode(() -> Checks.checkOnce(scene.history(), Improvised.SLACK))
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .doesNotThrowAnyException();
-        scene.watch(all(4), scene.created(), progress(3));
-        breaks(alive(scene.history()));
+        historyBuilder.watch(all(4), historyBuilder.created(), progress(3));
+        breaks(alive(historyBuilder.history()));
     }
 
     @Test
     void aTermThatGoesBackIsNoticedWhileTheMemberLives() {
-        scene.watch(all(4), scene.created(), progress(3));
+        historyBuilder.watch(all(4), historyBuilder.created(), progress(3));
         breaks(alive(header(0, header -> header.setRaftTerm(3))));
     }
 
     @Test
     void aTermThatGoesBackOnAStreamIsNoticed() {
-        var early = progress(3).setHeader(Improvised.header(3).toBuilder().setRaftTerm(1));
-        scene.watch(all(4), scene.created(), early);
-        breaks(scene.history());
+        var early = progress(3).setHeader(RandomHistory.header(3).toBuilder().setRaftTerm(1));
+        historyBuilder.watch(all(4), historyBuilder.created(), early);
+        breaks(historyBuilder.history());
     }
 
     /// The stream lasts from the beginning to the end.
     private static History alive(History history) {
-        return Spoiled.told(
+        return CorruptedHistory.told(
                 history,
                 0,
                 0,
-                told -> List.of(new Watch.Told(-1, told.getFirst().response()), told.getLast()));
+                told -> List.of(new Watch.TimedResponse(-1, told.getFirst().response()), told.getLast()));
     }
 }

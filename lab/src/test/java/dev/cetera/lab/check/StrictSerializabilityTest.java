@@ -1,13 +1,13 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.Scene.all;
-import static dev.cetera.lab.check.Scene.compact;
-import static dev.cetera.lab.check.Scene.delete;
-import static dev.cetera.lab.check.Scene.deleteAll;
-import static dev.cetera.lab.check.Scene.get;
-import static dev.cetera.lab.check.Scene.grant;
-import static dev.cetera.lab.check.Scene.put;
-import static dev.cetera.lab.check.Scene.revoke;
+import static dev.cetera.lab.check.HistoryBuilder.all;
+import static dev.cetera.lab.check.HistoryBuilder.compact;
+import static dev.cetera.lab.check.HistoryBuilder.delete;
+import static dev.cetera.lab.check.HistoryBuilder.deleteAll;
+import static dev.cetera.lab.check.HistoryBuilder.get;
+import static dev.cetera.lab.check.HistoryBuilder.grant;
+import static dev.cetera.lab.check.HistoryBuilder.put;
+import static dev.cetera.lab.check.HistoryBuilder.revoke;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -36,29 +36,30 @@ import org.junit.jupiter.api.Test;
 class StrictSerializabilityTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1_500);
 
-    private final Scene scene = new Scene();
+    private final HistoryBuilder historyBuilder = new HistoryBuilder();
 
     // ---- made up histories ----
 
     @Test
     void rightHistoriesAreRight() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            check(Improvised.Profile.SMALL, seed);
+            check(RandomHistory.Profile.SMALL, seed);
             if (seed % 10 == 0) {
-                check(Improvised.Profile.USUAL, seed);
+                check(RandomHistory.Profile.USUAL, seed);
             }
         }
     }
 
     @Test
     void aLongHistoryOfManyClientsIsDecided() {
-        check(Improvised.Profile.LARGE, 1);
+        check(RandomHistory.Profile.LARGE, 1);
     }
 
-    private static void check(Improvised.Profile profile, long seed) {
-        var history = Improvised.history(profile, seed);
+    private static void check(RandomHistory.Profile profile, long seed) {
+        var history = RandomHistory.history(profile, seed);
         try {
-            assertThat(Checks.checkOnce(history, Improvised.SLACK).undecided()).isNull();
+            assertThat(Checks.checkOnce(history, RandomHistory.SLACK).undecided())
+                    .isNull();
         } catch (AssertionError wrong) {
             throw new AssertionError("seed " + seed + " of " + profile + ": " + wrong.getMessage(), wrong);
         }
@@ -71,11 +72,11 @@ class StrictSerializabilityTest {
         int wrong = 0;
         for (long seed = 0; seed < 3L * SEEDS; seed++) {
             var random = new Random(seed);
-            var history = ordered(Improvised.history(new Improvised.Profile(3, 9, 2, 0, 4), seed));
+            var history = ordered(RandomHistory.history(new RandomHistory.Profile(3, 9, 2, 0, 4), seed));
             for (int i = 0; i < 1 + random.nextInt(2); i++) {
                 history = random.nextInt(3) == 0 ? history : twisted(history, random);
             }
-            boolean expected = ObviousSearch.hasOrder(history);
+            boolean expected = BruteForceSearch.hasOrder(history);
             boolean found = hasOrder(history);
             right += expected ? 1 : 0;
             wrong += expected ? 0 : 1;
@@ -96,7 +97,7 @@ class StrictSerializabilityTest {
 
     /// Only what has a place in the order.
     private static History ordered(History history) {
-        return Spoiled.operations(
+        return CorruptedHistory.operations(
                 history,
                 operations -> operations.stream()
                         .filter(operation -> isOrdered(operation))
@@ -119,19 +120,19 @@ class StrictSerializabilityTest {
         int which = random.nextInt(operations.size());
         var operation = operations.get(which);
         var other = operations.get(random.nextInt(operations.size()));
-        long shift = (random.nextInt(41) - 20) * Improvised.MILLISECOND;
+        long shift = (random.nextInt(41) - 20) * RandomHistory.MILLISECOND;
         boolean alike = other.request().getClass() == operation.request().getClass();
         Operation changed = switch (random.nextInt(4)) {
-            case 0 -> alike ? Spoiled.with(operation, other.outcome()) : operation;
-            case 1 -> Spoiled.with(operation, shifted(operation.outcome(), random.nextBoolean() ? 1 : -1));
+            case 0 -> alike ? CorruptedHistory.with(operation, other.outcome()) : operation;
+            case 1 -> CorruptedHistory.with(operation, shifted(operation.outcome(), random.nextBoolean() ? 1 : -1));
             case 2 ->
                 operation.ended() == Operation.NEVER
                         ? operation
-                        : Spoiled.at(operation, operation.called() + shift, operation.ended() + shift);
-            default -> Spoiled.with(operation, new Outcome.Unknown("twisted"));
+                        : CorruptedHistory.at(operation, operation.called() + shift, operation.ended() + shift);
+            default -> CorruptedHistory.with(operation, new Outcome.Unknown("twisted"));
         };
         operations.set(which, changed);
-        return Spoiled.operations(history, _ -> operations);
+        return CorruptedHistory.operations(history, _ -> operations);
     }
 
     private static Outcome shifted(Outcome outcome, long by) {
@@ -152,18 +153,18 @@ class StrictSerializabilityTest {
     // ---- planted violations ----
 
     private void isRight() {
-        assertThatCode(() -> Checks.checkOnce(scene.history(), Improvised.SLACK))
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .doesNotThrowAnyException();
     }
 
     private Violation breaks() {
-        return breaks(scene.history());
+        return breaks(historyBuilder.history());
     }
 
     private static Violation breaks(History history) {
         var caught = new ArrayList<Violation>();
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(history, Improvised.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.SLACK))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("StrictSerializability"))
                 .satisfies(caught::add);
         return caught.getFirst();
@@ -171,47 +172,50 @@ class StrictSerializabilityTest {
 
     @Test
     void aLostWriteIsNoticed() {
-        var before = scene.state();
-        scene.does(put("a", "1").build()).claimsAsOf(before, get("a"));
+        var before = historyBuilder.state();
+        historyBuilder.does(put("a", "1").build()).claimsAsOf(before, get("a"));
         breaks();
     }
 
     @Test
     void aWriteThatIsLostLaterIsNoticed() {
-        scene.does(put("a", "1").build()).does(get("a"));
-        var before = scene.state();
-        scene.does(put("a", "2").build()).claimsAsOf(before, put("b", "1").build());
+        historyBuilder.does(put("a", "1").build()).does(get("a"));
+        var before = historyBuilder.state();
+        historyBuilder
+                .does(put("a", "2").build())
+                .claimsAsOf(before, put("b", "1").build());
         // Two writes of one revision contradict each other at first sight.
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(scene.history(), Improvised.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> StrictSerializability.check(scene.history()))
+                .isThrownBy(() -> StrictSerializability.check(historyBuilder.history()))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("StrictSerializability"));
     }
 
     @Test
     void aStaleReadIsNoticed() {
-        scene.does(put("a", "1").build());
-        var before = scene.state();
-        scene.does(put("a", "2").build()).does(put("b", "2").build()).claimsAsOf(before, get("a"));
+        historyBuilder.does(put("a", "1").build());
+        var before = historyBuilder.state();
+        historyBuilder.does(put("a", "2").build()).does(put("b", "2").build()).claimsAsOf(before, get("a"));
         breaks();
     }
 
     @Test
     void aStaleReadAfterAWatchHasShownMoreIsNoticed() {
-        scene.does(put("a", "1").build());
-        var before = scene.state();
-        scene.doesUnseen(put("a", "2").build());
-        scene.watch(all(3), Watch.End.BROKEN, scene.created(), scene.events(3));
-        scene.claimsAsOf(before, get("a"));
+        historyBuilder.does(put("a", "1").build());
+        var before = historyBuilder.state();
+        historyBuilder.doesUnseen(put("a", "2").build());
+        historyBuilder.watch(all(3), Watch.End.BROKEN, historyBuilder.created(), historyBuilder.events(3));
+        historyBuilder.claimsAsOf(before, get("a"));
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(scene.history(), Improvised.SLACK));
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK));
     }
 
     @Test
     void anUnknownWriteMayTakeEffectOrNot() {
-        scene.does(put("a", "1").build())
+        historyBuilder
+                .does(put("a", "1").build())
                 .loses(put("a", "2").build())
                 .does(get("a"))
                 .doesUnseen(put("a", "3").build())
@@ -223,9 +227,9 @@ class StrictSerializabilityTest {
 
     @Test
     void anUnknownWriteMayTakeEffectLongAfterItsCall() {
-        scene.does(put("a", "1").build()).loses(put("a", "2").build()).does(get("a"));
-        var late = scene.state().apply(put("a", "2").build()).after();
-        scene.claimsAsOf(late, get("a"));
+        historyBuilder.does(put("a", "1").build()).loses(put("a", "2").build()).does(get("a"));
+        var late = historyBuilder.state().apply(put("a", "2").build()).after();
+        historyBuilder.claimsAsOf(late, get("a"));
         isRight();
     }
 
@@ -234,53 +238,60 @@ class StrictSerializabilityTest {
         var backwards = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete("b")))
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete("a")));
-        scene.does(put("a", "1").build())
+        historyBuilder
+                .does(put("a", "1").build())
                 .does(put("b", "1").build())
                 .loses(deleteAll())
                 .doesUnseen(backwards.build())
                 .does(get("a"))
-                .watch(Scene.all(2), scene.created(), scene.events(2), scene.events(3), scene.events(4));
+                .watch(
+                        HistoryBuilder.all(2),
+                        historyBuilder.created(),
+                        historyBuilder.events(2),
+                        historyBuilder.events(3),
+                        historyBuilder.events(4));
         isRight();
     }
 
     @Test
     void whatAWatchWasToldOfAnAnsweredWriteSaysWhichUnknownWriteCameBefore() {
-        scene.does(put("a", "1").build())
+        historyBuilder
+                .does(put("a", "1").build())
                 .loses(delete("a"))
                 .doesUnseen(put("a", "2").build())
                 .does(put("a", "3").build())
-                .watch(Scene.all(4), scene.created(), scene.events(4));
+                .watch(HistoryBuilder.all(4), historyBuilder.created(), historyBuilder.events(4));
         isRight();
     }
 
     @Test
     void aWriteThatWasSeenAndIsGoneIsNoticed() {
-        scene.does(put("a", "1").build());
-        var without = scene.state();
-        scene.doesUnseen(put("a", "2").build()).does(get("a"));
-        scene.claimsAsOf(without, get("a"));
+        historyBuilder.does(put("a", "1").build());
+        var without = historyBuilder.state();
+        historyBuilder.doesUnseen(put("a", "2").build()).does(get("a"));
+        historyBuilder.claimsAsOf(without, get("a"));
         breaks();
     }
 
     @Test
     void aWriteThatTakesEffectTwiceIsNoticed() {
-        scene.doesUnseen(put("a", "1").build()).does(get("a"));
-        var twice = scene.state().apply(put("a", "1").build()).after();
-        scene.claimsAsOf(twice, get("a"));
+        historyBuilder.doesUnseen(put("a", "1").build()).does(get("a"));
+        var twice = historyBuilder.state().apply(put("a", "1").build()).after();
+        historyBuilder.claimsAsOf(twice, get("a"));
         breaks();
     }
 
     @Test
     void writesInAnOrderAgainstTimeAreNoticed() {
-        scene.does(put("a", "1").build()).does(put("b", "1").build());
-        var history = scene.history();
+        historyBuilder.does(put("a", "1").build()).does(put("b", "1").build());
+        var history = historyBuilder.history();
         var first = history.operations().get(0);
         var second = history.operations().get(1);
-        var swapped = Spoiled.operations(
+        var swapped = CorruptedHistory.operations(
                 history,
                 _ -> List.of(
-                        Spoiled.at(second, first.called(), first.ended()),
-                        Spoiled.at(first, second.called(), second.ended())));
+                        CorruptedHistory.at(second, first.called(), first.ended()),
+                        CorruptedHistory.at(first, second.called(), second.ended())));
         breaks(swapped);
     }
 
@@ -290,69 +301,72 @@ class StrictSerializabilityTest {
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "1")))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("b", "1")))
                 .build();
-        var half = scene.state().apply(put("a", "1").build()).after();
-        scene.does(txn).claimsAsOf(half, get("b"));
+        var half = historyBuilder.state().apply(put("a", "1").build()).after();
+        historyBuilder.does(txn).claimsAsOf(half, get("b"));
         breaks();
     }
 
     @Test
     void aComparisonThatTookTheWrongBranchIsNoticed() {
-        scene.does(put("a", "1").build());
-        var before = scene.state();
+        historyBuilder.does(put("a", "1").build());
+        var before = historyBuilder.state();
         var txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
-                        .setKey(Scene.bytes("a"))
+                        .setKey(HistoryBuilder.bytes("a"))
                         .setTarget(Compare.CompareTarget.VALUE)
-                        .setValue(Scene.bytes("1")))
+                        .setValue(HistoryBuilder.bytes("1")))
                 .addSuccess(RequestOp.newBuilder().setRequestRange(get("a")))
                 .build();
-        scene.does(put("a", "2").build()).claimsAsOf(before, txn);
+        historyBuilder.does(put("a", "2").build()).claimsAsOf(before, txn);
         breaks();
     }
 
     @Test
     void aRangeAtAnOldRevisionShowsThatRevision() {
-        scene.does(put("a", "1").build()).does(put("a", "2").build());
+        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
         var old = get("a").toBuilder().setRevision(2).build();
-        scene.does(old);
+        historyBuilder.does(old);
         isRight();
         var newest = RangeResponse.newBuilder()
-                .setHeader(Improvised.header(3))
+                .setHeader(RandomHistory.header(3))
                 .setCount(1)
-                .addKvs(scene.event(3).getKv());
-        breaks(Spoiled.answer(scene.history(), scene.history().operations().getLast(), newest.build()));
+                .addKvs(historyBuilder.event(3).getKv());
+        breaks(CorruptedHistory.answer(
+                historyBuilder.history(), historyBuilder.history().operations().getLast(), newest.build()));
     }
 
     @Test
     void aCompactionMustHaveHappenedToRefuseARead() {
-        scene.does(put("a", "1").build()).does(put("a", "2").build());
+        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
         var old = get("a").toBuilder().setRevision(2).build();
-        scene.refuses(old, Refusal.COMPACTED);
+        historyBuilder.refuses(old, Refusal.COMPACTED);
         breaks();
     }
 
     @Test
     void aCompactionOfUnknownOutcomeMayHaveRefusedARead() {
-        scene.does(put("a", "1").build()).does(put("a", "2").build()).loses(compact(3));
-        scene.refuses(get("a").toBuilder().setRevision(2).build(), Refusal.COMPACTED);
+        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build()).loses(compact(3));
+        historyBuilder.refuses(get("a").toBuilder().setRevision(2).build(), Refusal.COMPACTED);
         isRight();
     }
 
     @Test
     void aReadOfWhatIsCompactedIsNoticed() {
-        scene.does(put("a", "1").build()).does(put("a", "2").build());
-        var before = scene.state();
-        scene.does(compact(3))
+        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
+        var before = historyBuilder.state();
+        historyBuilder
+                .does(compact(3))
                 .claimsAsOf(before, get("a").toBuilder().setRevision(2).build());
         breaks();
     }
 
     @Test
     void aLeaseMayEndByItselfAndTakesItsKeysInOneRevision() {
-        scene.does(grant(7, 1))
+        historyBuilder
+                .does(grant(7, 1))
                 .does(put("a", "1").setLease(7).build())
                 .does(put("b", "1").setLease(7).build())
-                .pause(2 * Improvised.SECOND)
+                .pause(2 * RandomHistory.SECOND)
                 .endsLease(7)
                 .does(get("a"))
                 .does(get("b"))
@@ -362,70 +376,72 @@ class StrictSerializabilityTest {
 
     @Test
     void aKeyThatOutlivesItsLeaseIsNoticed() {
-        scene.does(grant(7, 1))
+        historyBuilder
+                .does(grant(7, 1))
                 .does(put("a", "1").setLease(7).build())
                 .does(put("b", "1").setLease(7).build())
-                .pause(2 * Improvised.SECOND);
-        var half = scene.state().apply(delete("a")).after();
-        scene.claimsAsOf(half, get("a")).claimsAsOf(half, get("b"));
+                .pause(2 * RandomHistory.SECOND);
+        var half = historyBuilder.state().apply(delete("a")).after();
+        historyBuilder.claimsAsOf(half, get("a")).claimsAsOf(half, get("b"));
         breaks();
     }
 
     @Test
     void aLeaseThatRefusesWhileItsKeyLivesIsNoticed() {
-        scene.does(grant(7, 1)).does(put("a", "1").setLease(7).build()).pause(2 * Improvised.SECOND);
-        scene.refuses(put("b", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND)
+        historyBuilder.does(grant(7, 1)).does(put("a", "1").setLease(7).build()).pause(2 * RandomHistory.SECOND);
+        historyBuilder
+                .refuses(put("b", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND)
                 .does(get("a"));
         breaks();
     }
 
     @Test
     void aLeaseMustBeThereToBeUsed() {
-        scene.does(grant(7, 100)).does(revoke(7));
-        var with = scene.state().apply(grant(7, 100)).after();
-        scene.claimsAsOf(with, put("a", "1").setLease(7).build());
+        historyBuilder.does(grant(7, 100)).does(revoke(7));
+        var with = historyBuilder.state().apply(grant(7, 100)).after();
+        historyBuilder.claimsAsOf(with, put("a", "1").setLease(7).build());
         breaks();
     }
 
     @Test
     void aLeaseOfUnknownOutcomeMayBeUsed() {
-        scene.doesUnseen(grant(7, 100)).does(put("a", "1").setLease(7).build());
+        historyBuilder.doesUnseen(grant(7, 100)).does(put("a", "1").setLease(7).build());
         isRight();
     }
 
     @Test
     void aRefusalWithoutReasonIsNoticed() {
-        scene.refuses(put("a", "1").build(), Refusal.EMPTY_KEY);
+        historyBuilder.refuses(put("a", "1").build(), Refusal.EMPTY_KEY);
         breaks();
     }
 
     @Test
     void aSerializableReadMayShowThePastButNotWhatNeverWas() {
-        scene.does(put("a", "1").build());
-        var old = scene.state();
+        historyBuilder.does(put("a", "1").build());
+        var old = historyBuilder.state();
         var never = old.apply(put("a", "9").build()).after();
-        scene.does(put("a", "2").build());
+        historyBuilder.does(put("a", "2").build());
         var read = get("a").toBuilder().setSerializable(true).build();
-        scene.claimsAsOf(old, read);
+        historyBuilder.claimsAsOf(old, read);
         isRight();
-        scene.claimsAsOf(never, read);
+        historyBuilder.claimsAsOf(never, read);
         // Two values of one key and revision contradict each other at first sight.
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> StrictSerializability.check(scene.history()))
+                .isThrownBy(() -> StrictSerializability.check(historyBuilder.history()))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("StrictSerializability"));
     }
 
     @Test
     void aWrongHashIsNoticed() {
-        scene.does(put("a", "1").build());
-        var hash = scene.state().hash(2, -1);
+        historyBuilder.does(put("a", "1").build());
+        var hash = historyBuilder.state().hash(2, -1);
         var answer = HashKVResponse.newBuilder()
-                .setHeader(Improvised.header(2))
+                .setHeader(RandomHistory.header(2))
                 .setHash(hash == null ? 0 : hash)
                 .setCompactRevision(-1);
-        scene.claims(HashKVRequest.getDefaultInstance(), answer.build());
+        historyBuilder.claims(HashKVRequest.getDefaultInstance(), answer.build());
         isRight();
-        scene.claims(
+        historyBuilder.claims(
                 HashKVRequest.getDefaultInstance(),
                 answer.setHash(answer.getHash() + 1).build());
         breaks();
@@ -433,29 +449,30 @@ class StrictSerializabilityTest {
 
     @Test
     void aSearchThatTakesTooLongIsUndecided() {
-        var history = Improvised.history(Improvised.Profile.SMALL, 3);
-        var story = StrictSerializability.check(history, Set.of(), 5);
-        assertThat(story.isDecided()).isFalse();
-        assertThat(story.undecided()).contains("5 steps");
+        var history = RandomHistory.history(RandomHistory.Profile.SMALL, 3);
+        var linearization = StrictSerializability.check(history, Set.of(), 5);
+        assertThat(linearization.isDecided()).isFalse();
+        assertThat(linearization.undecided()).contains("5 steps");
     }
 
     @Test
     void theStorySaysWhatMadeEachRevision() {
-        scene.does(grant(7, 1))
+        historyBuilder
+                .does(grant(7, 1))
                 .doesUnseen(put("a", "1").setLease(7).build())
                 .does(put("b", "1").build())
-                .pause(2 * Improvised.SECOND)
+                .pause(2 * RandomHistory.SECOND)
                 .endsLease(7)
                 .does(get("a"));
-        var story = Checks.checkOnce(scene.history(), Improvised.SLACK);
-        assertThat(story.revision()).isEqualTo(4);
-        assertThat(story.chapter(2).operation())
-                .isEqualTo(scene.history().operations().get(1));
-        assertThat(story.chapter(3).operation())
-                .isEqualTo(scene.history().operations().get(2));
-        assertThat(story.chapter(4).operation()).isNull();
-        assertThat(story.chapter(4).lease()).isEqualTo(7);
-        assertThat(story.keysAt(3)).hasSize(2);
-        assertThat(story.keysAt(4)).hasSize(1);
+        var linearization = Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK);
+        assertThat(linearization.revision()).isEqualTo(4);
+        assertThat(linearization.chapter(2).operation())
+                .isEqualTo(historyBuilder.history().operations().get(1));
+        assertThat(linearization.chapter(3).operation())
+                .isEqualTo(historyBuilder.history().operations().get(2));
+        assertThat(linearization.chapter(4).operation()).isNull();
+        assertThat(linearization.chapter(4).lease()).isEqualTo(7);
+        assertThat(linearization.keysAt(3)).hasSize(2);
+        assertThat(linearization.keysAt(4)).hasSize(1);
     }
 }

@@ -1,13 +1,13 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.Scene.all;
-import static dev.cetera.lab.check.Scene.bytes;
-import static dev.cetera.lab.check.Scene.compact;
-import static dev.cetera.lab.check.Scene.delete;
-import static dev.cetera.lab.check.Scene.deleteAll;
-import static dev.cetera.lab.check.Scene.get;
-import static dev.cetera.lab.check.Scene.progress;
-import static dev.cetera.lab.check.Scene.put;
+import static dev.cetera.lab.check.HistoryBuilder.all;
+import static dev.cetera.lab.check.HistoryBuilder.bytes;
+import static dev.cetera.lab.check.HistoryBuilder.compact;
+import static dev.cetera.lab.check.HistoryBuilder.delete;
+import static dev.cetera.lab.check.HistoryBuilder.deleteAll;
+import static dev.cetera.lab.check.HistoryBuilder.get;
+import static dev.cetera.lab.check.HistoryBuilder.progress;
+import static dev.cetera.lab.check.HistoryBuilder.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class WatchGuaranteesTest {
     /// Revisions 2 to 4 are puts, 5 deletes both keys.
-    private final Scene scene = new Scene()
+    private final HistoryBuilder historyBuilder = new HistoryBuilder()
             .does(put("a", "1").build())
             .does(put("b", "2").build())
             .does(put("a", "3").build())
@@ -34,90 +34,90 @@ class WatchGuaranteesTest {
             .settled();
 
     private void isRight() {
-        assertThatCode(() -> Checks.checkOnce(scene.history(), Improvised.SLACK))
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .doesNotThrowAnyException();
     }
 
     private void breaks(String guarantee) {
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(scene.history(), Improvised.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
                 .satisfies(violation -> assertThat(violation.guarantee())
                         .as(violation.getMessage())
                         .isEqualTo(guarantee));
     }
 
     private WatchResponse.Builder created() {
-        return scene.created();
+        return historyBuilder.created();
     }
 
     private WatchResponse.Builder events(long... revisions) {
-        return scene.events(revisions);
+        return historyBuilder.events(revisions);
     }
 
     @Test
     void everythingInOrderIsRight() {
-        scene.watch(all(1), created(), events(2), events(3, 4), events(5), progress(5));
+        historyBuilder.watch(all(1), created(), events(2), events(3, 4), events(5), progress(5));
         isRight();
     }
 
     @Test
     void anEventThatIsLeftOutIsNoticed() {
-        scene.watch(all(0), progress(1).setCreated(true), events(2), events(4), events(5));
+        historyBuilder.watch(all(0), progress(1).setCreated(true), events(2), events(4), events(5));
         breaks("WatchReliable");
     }
 
     @Test
     void aBeginningThatIsLeftOutIsNoticed() {
-        scene.watch(all(2), created(), events(3, 4, 5));
+        historyBuilder.watch(all(2), created(), events(3, 4, 5));
         breaks("WatchResumable");
     }
 
     @Test
     void anEndThatIsLeftOutIsNoticedWhenAllHasSettled() {
-        scene.watch(all(0), progress(1).setCreated(true), events(2), events(3), events(4));
+        historyBuilder.watch(all(0), progress(1).setCreated(true), events(2), events(3), events(4));
         breaks("WatchReliable");
     }
 
     @Test
     void aBrokenStreamNeedNotHaveGotEverything() {
-        scene.legs(
-                scene.leg(all(2), Watch.End.BROKEN, created(), events(2)),
-                scene.leg(all(3), Watch.End.HISTORY, created(), events(3), events(4, 5)));
+        historyBuilder.legs(
+                historyBuilder.leg(all(2), Watch.End.BROKEN, created(), events(2)),
+                historyBuilder.leg(all(3), Watch.End.HISTORY, created(), events(3), events(4, 5)));
         isRight();
     }
 
     @Test
     void whatTheClientKnewIsNotToldAgainOnTheNextStream() {
-        scene.legs(
-                scene.leg(all(2), Watch.End.BROKEN, created(), events(2), events(3)),
-                scene.leg(all(4), Watch.End.HISTORY, created(), events(3), events(4, 5)));
+        historyBuilder.legs(
+                historyBuilder.leg(all(2), Watch.End.BROKEN, created(), events(2), events(3)),
+                historyBuilder.leg(all(4), Watch.End.HISTORY, created(), events(3), events(4, 5)));
         breaks("WatchUnique");
     }
 
     @Test
     void anEventThatComesTwiceIsNoticed() {
-        scene.watch(all(2), created(), events(2), events(3), events(3), events(4, 5));
+        historyBuilder.watch(all(2), created(), events(2), events(3), events(3), events(4, 5));
         breaks("WatchUnique");
     }
 
     @Test
     void eventsInTheWrongOrderAreNoticed() {
-        scene.watch(all(2), created(), events(2), events(4), events(3), events(5));
+        historyBuilder.watch(all(2), created(), events(2), events(4), events(3), events(5));
         breaks("WatchOrdered");
     }
 
     @Test
     void subRevisionsInTheWrongOrderAreNoticed() {
-        var swapped = new ArrayList<>(scene.state().eventsOf(5));
+        var swapped = new ArrayList<>(historyBuilder.state().eventsOf(5));
         Collections.reverse(swapped);
-        scene.watch(all(2), created(), events(2, 3, 4), progress(5).addAllEvents(swapped));
+        historyBuilder.watch(all(2), created(), events(2, 3, 4), progress(5).addAllEvents(swapped));
         breaks("WatchOrdered");
     }
 
     @Test
     void aRevisionInTwoResponsesIsNoticed() {
-        var both = scene.state().eventsOf(5);
-        scene.watch(
+        var both = historyBuilder.state().eventsOf(5);
+        historyBuilder.watch(
                 all(2),
                 created(),
                 events(2, 3, 4),
@@ -128,8 +128,8 @@ class WatchGuaranteesTest {
 
     @Test
     void aRevisionInFragmentsIsRight() {
-        var both = scene.state().eventsOf(5);
-        scene.watch(
+        var both = historyBuilder.state().eventsOf(5);
+        historyBuilder.watch(
                 all(2).setFragment(true),
                 created(),
                 events(2, 3, 4),
@@ -140,8 +140,8 @@ class WatchGuaranteesTest {
 
     @Test
     void fragmentsWithoutAnEndAreNoticed() {
-        var both = scene.state().eventsOf(5);
-        scene.watch(
+        var both = historyBuilder.state().eventsOf(5);
+        historyBuilder.watch(
                 all(2).setFragment(true),
                 created(),
                 events(2, 3, 4),
@@ -153,92 +153,94 @@ class WatchGuaranteesTest {
 
     @Test
     void halfARevisionIsNoticed() {
-        scene.watch(all(2), created(), events(2, 3, 4), progress(5).addEvents(scene.event(5)));
+        historyBuilder.watch(all(2), created(), events(2, 3, 4), progress(5).addEvents(historyBuilder.event(5)));
         breaks("WatchAtomic");
     }
 
     @Test
     void anEventOfAnotherKeyIsNoticed() {
-        scene.watch(all(2).setKey(bytes("a")).clearRangeEnd(), created(), events(2), events(3));
+        historyBuilder.watch(all(2).setKey(bytes("a")).clearRangeEnd(), created(), events(2), events(3));
         breaks("WatchFiltered");
     }
 
     @Test
     void anEventOfAKindThatIsFilteredOutIsNoticed() {
-        scene.watch(all(2).addFilters(FilterType.NOPUT), created(), events(2), events(5));
+        historyBuilder.watch(all(2).addFilters(FilterType.NOPUT), created(), events(2), events(5));
         breaks("WatchFiltered");
     }
 
     @Test
     void anEventBelowTheStartIsNoticed() {
-        scene.watch(all(4), created(), events(3), events(4, 5));
+        historyBuilder.watch(all(4), created(), events(3), events(4, 5));
         breaks("WatchFiltered");
     }
 
     @Test
     void aWrongPreviousValueIsNoticed() {
-        var event = scene.event(4).toBuilder();
+        var event = historyBuilder.event(4).toBuilder();
         event.getPrevKvBuilder().setValue(bytes("2"));
-        scene.watch(all(2), created(), events(2, 3), progress(4).addEvents(event), events(5));
+        historyBuilder.watch(all(2), created(), events(2, 3), progress(4).addEvents(event), events(5));
         breaks("WatchExact");
     }
 
     @Test
     void anOlderPreviousValueIsNoticed() {
-        scene.does(put("b", "4").build());
-        scene.does(put("b", "5").build());
-        scene.does(put("b", "6").build());
-        var event = scene.event(8).toBuilder().setPrevKv(scene.event(6).getKv());
-        scene.watch(all(6), created(), events(6, 7), progress(8).addEvents(event));
+        historyBuilder.does(put("b", "4").build());
+        historyBuilder.does(put("b", "5").build());
+        historyBuilder.does(put("b", "6").build());
+        var event = historyBuilder.event(8).toBuilder()
+                .setPrevKv(historyBuilder.event(6).getKv());
+        historyBuilder.watch(all(6), created(), events(6, 7), progress(8).addEvents(event));
         breaks("WatchExact");
     }
 
     @Test
     void aMissingPreviousValueIsNoticed() {
-        scene.watch(
+        historyBuilder.watch(
                 all(4),
                 created(),
-                progress(4).addEvents(scene.event(4).toBuilder().clearPrevKv()),
+                progress(4).addEvents(historyBuilder.event(4).toBuilder().clearPrevKv()),
                 events(5));
         breaks("WatchExact");
     }
 
     @Test
     void aPreviousValueMayBeCompacted() {
-        scene.does(compact(4));
-        scene.watch(
+        historyBuilder.does(compact(4));
+        historyBuilder.watch(
                 all(4),
                 created(),
-                progress(4).addEvents(scene.event(4).toBuilder().clearPrevKv()),
+                progress(4).addEvents(historyBuilder.event(4).toBuilder().clearPrevKv()),
                 events(5));
         isRight();
     }
 
     @Test
     void anEventThatNeverHappenedIsNoticed() {
-        scene.does(put("c", "4").build());
-        var invented =
-                Event.newBuilder().setKv(scene.event(6).getKv().toBuilder().setKey(bytes("d")));
-        scene.watch(all(6), created(), progress(6).addEvents(invented));
+        historyBuilder.does(put("c", "4").build());
+        var invented = Event.newBuilder()
+                .setKv(historyBuilder.event(6).getKv().toBuilder().setKey(bytes("d")));
+        historyBuilder.watch(all(6), created(), progress(6).addEvents(invented));
         breaks("WatchExact");
     }
 
     @Test
     void progressAheadOfAnEventIsNoticed() {
-        scene.watch(all(2), created(), events(2, 3), progress(4), events(4), events(5));
+        historyBuilder.watch(all(2), created(), events(2, 3), progress(4), events(4), events(5));
         breaks("WatchBookmarkable");
     }
 
     @Test
     void eventsUnderARevisionThatHasNotComeYetAreNoticed() {
-        scene.watch(all(2), created(), progress(5).addEvents(scene.event(2)), events(3, 4, 5));
+        historyBuilder.watch(all(2), created(), progress(5).addEvents(historyBuilder.event(2)), events(3, 4, 5));
         breaks("WatchBookmarkable");
     }
 
     /// Of two deletions without an answer one took place: not the one that the watch would have been told of.
     @Test
     void progressSaysWhichUnknownWriteItWasNot() {
-        scene.does(put("a", "4").build())
+        historyBuilder
+                .does(put("a", "4").build())
                 .does(put("b", "5").build())
                 .loses(delete("a"))
                 .doesUnseen(delete("b"))
@@ -249,48 +251,49 @@ class WatchGuaranteesTest {
 
     @Test
     void progressBeforeTheBeginningIsNoticed() {
-        scene.watch(all(5), created(), progress(3), events(5));
+        historyBuilder.watch(all(5), created(), progress(3), events(5));
         breaks("WatchBookmarkable");
     }
 
     @Test
     void progressAheadOfTheEndIsNoticed() {
-        scene.watch(all(2), Watch.End.BROKEN, created(), events(2, 3), progress(5));
+        historyBuilder.watch(all(2), Watch.End.BROKEN, created(), events(2, 3), progress(5));
         breaks("WatchBookmarkable");
     }
 
     @Test
     void aWatchIsCreatedFirst() {
-        scene.watch(all(2), events(2), events(3, 4, 5));
-        breaks("WatchLife");
+        historyBuilder.watch(all(2), events(2), events(3, 4, 5));
+        breaks("WatchLifecycle");
     }
 
     @Test
     void aWatchIsCreatedOnce() {
-        scene.watch(all(2), created(), created(), events(2, 3, 4, 5));
-        breaks("WatchLife");
+        historyBuilder.watch(all(2), created(), created(), events(2, 3, 4, 5));
+        breaks("WatchLifecycle");
     }
 
     @Test
     void nothingComesAfterTheEnd() {
-        scene.watch(all(2), Watch.End.CANCELED_BY_CLIENT, created(), progress(5).setCanceled(true), events(2, 3, 4, 5));
-        breaks("WatchLife");
+        historyBuilder.watch(
+                all(2), Watch.End.CANCELED_BY_CLIENT, created(), progress(5).setCanceled(true), events(2, 3, 4, 5));
+        breaks("WatchLifecycle");
     }
 
     @Test
     void aMemberCancelsForAReason() {
-        scene.watch(
+        historyBuilder.watch(
                 all(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
                 events(2),
                 progress(0).setCanceled(true));
-        breaks("WatchLife");
+        breaks("WatchLifecycle");
     }
 
     @Test
     void aRangeWithoutKeysIsCancelledAtOnce() {
-        scene.watch(
+        historyBuilder.watch(
                 all(2).setKey(bytes("b")).setRangeEnd(bytes("a")),
                 Watch.End.CANCELED_BY_MEMBER,
                 created().setCanceled(true).setWatchId(-1));
@@ -299,8 +302,8 @@ class WatchGuaranteesTest {
 
     @Test
     void aCompactedBeginningIsCancelled() {
-        scene.does(compact(4));
-        scene.watch(
+        historyBuilder.does(compact(4));
+        historyBuilder.watch(
                 all(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
@@ -310,8 +313,8 @@ class WatchGuaranteesTest {
 
     @Test
     void aWrongCompactedRevisionIsNoticed() {
-        scene.does(compact(4));
-        scene.watch(
+        historyBuilder.does(compact(4));
+        historyBuilder.watch(
                 all(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
@@ -321,8 +324,8 @@ class WatchGuaranteesTest {
 
     @Test
     void nobodyIsCancelledWhoNeedsNothingThatIsCompacted() {
-        scene.does(compact(4));
-        scene.watch(
+        historyBuilder.does(compact(4));
+        historyBuilder.watch(
                 all(5),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
@@ -332,28 +335,28 @@ class WatchGuaranteesTest {
 
     @Test
     void aCompactedBeginningThatIsSkippedIsNoticed() {
-        scene.does(compact(4));
-        scene.watch(all(2), created(), events(4, 5));
+        historyBuilder.does(compact(4));
+        historyBuilder.watch(all(2), created(), events(4, 5));
         breaks("WatchResumable");
     }
 
     @Test
     void aCompactedBeginningThatNobodyCancelsIsNoticed() {
-        scene.watch(all(4), Watch.End.BROKEN, created(), events(4));
-        scene.does(compact(5));
-        scene.does(delete("x"));
+        historyBuilder.watch(all(4), Watch.End.BROKEN, created(), events(4));
+        historyBuilder.does(compact(5));
+        historyBuilder.does(delete("x"));
         // Another stream shows that the member lives on.
-        scene.watch(all(6), created());
-        scene.watch(all(2).setKey(bytes("x")).clearRangeEnd(), created());
-        var history = scene.history();
+        historyBuilder.watch(all(6), created());
+        historyBuilder.watch(all(2).setKey(bytes("x")).clearRangeEnd(), created());
+        var history = historyBuilder.history();
         var lasting = history.watches().getFirst().legs().getFirst();
-        var late = new Watch.Told(scene.now() + 1, progress(5).build());
+        var late = new Watch.TimedResponse(historyBuilder.now() + 1, progress(5).build());
         var told = new ArrayList<>(lasting.told());
-        told.set(0, new Watch.Told(0, told.getFirst().response()));
+        told.set(0, new Watch.TimedResponse(0, told.getFirst().response()));
         told.add(late);
-        var spoiled = Spoiled.told(history, 0, 0, _ -> List.copyOf(told));
+        var spoiled = CorruptedHistory.told(history, 0, 0, _ -> List.copyOf(told));
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> WatchCompaction.check(new Following(
+                .isThrownBy(() -> WatchCompaction.check(new ExpectedWatchStream(
                         spoiled,
                         StrictSerializability.check(spoiled),
                         spoiled.watches().getLast(),
@@ -364,22 +367,23 @@ class WatchGuaranteesTest {
     // ---- made up histories ----
 
     /// Of the first watch, which asks for everything.
-    private static int anyResponseWithEvents(List<Watch.Told> told, Random random) {
+    private static int anyResponseWithEvents(List<Watch.TimedResponse> told, Random random) {
         var candidates = IntStream.range(0, told.size())
                 .filter(i -> told.get(i).response().getEventsCount() > 0)
                 .toArray();
         return candidates.length == 0 ? -1 : candidates[random.nextInt(candidates.length)];
     }
 
-    private static void spoils(Function<List<Watch.Told>, List<Watch.Told>> change, String... guarantees) {
+    private static void spoils(
+            Function<List<Watch.TimedResponse>, List<Watch.TimedResponse>> change, String... guarantees) {
         for (long seed = 0; seed < 150; seed++) {
-            var history = Improvised.history(Improvised.Profile.SMALL, seed);
+            var history = RandomHistory.history(RandomHistory.Profile.SMALL, seed);
             var told = history.watches().getFirst().legs().getFirst().told();
-            var spoiled = Spoiled.told(history, 0, 0, change);
+            var spoiled = CorruptedHistory.told(history, 0, 0, change);
             if (!spoiled.watches().getFirst().legs().getFirst().told().equals(told)) {
                 assertThatExceptionOfType(Violation.class)
                         .as("seed %d", seed)
-                        .isThrownBy(() -> Checks.checkOnce(spoiled, Improvised.SLACK))
+                        .isThrownBy(() -> Checks.checkOnce(spoiled, RandomHistory.SLACK))
                         .satisfies(violation -> assertThat(violation.guarantee())
                                 .as(violation.getMessage())
                                 .isIn((Object[]) guarantees));
@@ -432,7 +436,7 @@ class WatchGuaranteesTest {
                     int which = anyResponseWithEvents(told, random);
                     return which < 0
                             ? told
-                            : Spoiled.response(told, which, response -> {
+                            : CorruptedHistory.response(told, which, response -> {
                                 response.getEventsBuilder(0).getKvBuilder().setValue(bytes("spoiled"));
                                 return response;
                             });

@@ -1,4 +1,4 @@
-/// Every checker against right histories, which [dev.cetera.lab.check.Improvised] makes up, and against the
+/// Every checker against right histories, which [dev.cetera.lab.check.RandomHistory] makes up, and against the
 /// same with a wrong put in.
 @NullMarked
 package dev.cetera.lab.check;

@@ -36,12 +36,12 @@ class LateRequestTest {
         return member;
     }
 
-    private StandingWater before(Member member) throws Exception {
-        return evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+    private StallingProxy before(Member member) throws Exception {
+        return evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
     }
 
     /// Soon notices that nothing comes back.
-    private Client reaching(StandingWater water) {
+    private Client reaching(StallingProxy water) {
         return evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))

@@ -277,7 +277,7 @@ class LeasingTest {
     void whoIsCutOffAnswersNothingOnceOthersMayWrite(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
-                evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         // So that it finds another way only when the lease is over.
         var cutOff = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
@@ -314,7 +314,7 @@ class LeasingTest {
     void noRangeIsWrittenBeforeItsOwnersHaveGivenItUp(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
-                evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         var cutOff = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofSeconds(4), Duration.ofSeconds(2))
@@ -339,7 +339,7 @@ class LeasingTest {
     void whoHearsThatTheTimeOfAWriteIsOverDoesNotHoldUpTheTimer(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
-                evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         var cutOff = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
@@ -360,7 +360,7 @@ class LeasingTest {
     void aRevocationIsNotMissedWithTheHistoryOfIt(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
-                evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         var cutOff = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
@@ -384,7 +384,7 @@ class LeasingTest {
     void aLateWriteIsNotHidden(Whose whose) throws Exception {
         var member = shared(whose);
         var water =
-                evidence.closing(new StandingWater(URI.create(member.endpoint()).getPort()));
+                evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         var client = evidence.closing(Client.builder()
                 .endpoints(water.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))

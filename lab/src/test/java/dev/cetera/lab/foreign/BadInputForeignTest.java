@@ -17,9 +17,9 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
@@ -53,7 +53,7 @@ class BadInputForeignTest {
     final Evidence evidence = new Evidence();
 
     private Member member;
-    private Direct direct;
+    private RawConnection rawConnection;
     private KVGrpc.KVBlockingStub kv;
 
     private final SoftAssertions softly = new SoftAssertions();
@@ -62,8 +62,8 @@ class BadInputForeignTest {
     void start() throws IOException, InterruptedException {
         member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(Program.underTest());
-        direct = evidence.closing(new Direct(member));
-        kv = KVGrpc.newBlockingStub(direct.channel());
+        rawConnection = evidence.closing(new RawConnection(member));
+        kv = KVGrpc.newBlockingStub(rawConnection.channel());
         for (int i = 0; i < REVISION - 1; i++) {
             var _ = kv.put(put("a").setValue(key("v" + i)).build());
         }
@@ -72,14 +72,14 @@ class BadInputForeignTest {
 
     @Test
     void noKindOfBadRequestChangesAnything() {
-        int hash = direct.hash().getHash();
+        int hash = rawConnection.hash().getHash();
         badReads();
         badWrites();
         badTransactions();
         badLeasesAndMaintenance();
         softly.assertAll();
-        assertThat(direct.hash().getHash()).isEqualTo(hash);
-        assertThat(direct.hash().getHeader().getRevision()).isEqualTo(REVISION);
+        assertThat(rawConnection.hash().getHash()).isEqualTo(hash);
+        assertThat(rawConnection.hash().getHeader().getRevision()).isEqualTo(REVISION);
     }
 
     private void badReads() {
@@ -163,8 +163,8 @@ class BadInputForeignTest {
     }
 
     private void badLeasesAndMaintenance() {
-        var leases = LeaseGrpc.newBlockingStub(direct.channel());
-        var maintenance = MaintenanceGrpc.newBlockingStub(direct.channel());
+        var leases = LeaseGrpc.newBlockingStub(rawConnection.channel());
+        var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         refused(
                 "OUT_OF_RANGE: etcdserver: too large lease TTL",
                 () -> leases.leaseGrant(
@@ -186,7 +186,7 @@ class BadInputForeignTest {
     /// Entries in the log are met again at every start: one that stops the member stops it for good.
     @Test
     void alarmsThatDoNotExistStopNeitherTheMemberNorItsNextStart() throws Exception {
-        var maintenance = MaintenanceGrpc.newBlockingStub(direct.channel());
+        var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         for (int type : List.of(0, 9, -1)) {
             for (int action : List.of(0, 1, 2, 7)) {
                 var _ = maintenance.alarm(AlarmRequest.newBuilder()
@@ -220,7 +220,7 @@ class BadInputForeignTest {
                 .setFullMethodName(method)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .build();
-        var _ = ClientCalls.blockingUnaryCall(direct.channel(), descriptor, CallOptions.DEFAULT, body);
+        var _ = ClientCalls.blockingUnaryCall(rawConnection.channel(), descriptor, CallOptions.DEFAULT, body);
     }
 
     private record Bytes() implements MethodDescriptor.Marshaller<byte[]> {

@@ -3,7 +3,7 @@ package dev.cetera.lab.foreign;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import dev.cetera.lab.cluster.Encryption;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.foreign.CommandLines.Line;
@@ -377,8 +377,8 @@ class CeteractlForeignTest {
     void whoeverDoesNotCheckCertificatesReachesAMemberOfAnUnknownAuthority() throws Exception {
         var authority = new TestAuthority(evidence.directory(), "authority");
         var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var encryption = new Encryption(authority.file(), signed.certificate(), signed.key());
-        var member = evidence.closing(Member.in(evidence.directory(), "solo", encryption));
+        var clusterTls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var member = evidence.closing(Member.in(evidence.directory(), "solo", clusterTls));
         member.start(Program.underTest(), "--client-cert-auth=false");
         var lines = new CommandLines(member.endpoint(), evidence.directory());
         for (var line : Line.all("get a --insecure-skip-tls-verify\nlock l true --insecure-skip-tls-verify")) {

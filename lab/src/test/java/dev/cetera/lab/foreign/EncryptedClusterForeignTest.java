@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Encryption;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
@@ -47,9 +47,9 @@ class EncryptedClusterForeignTest {
     private Member joins(Program newcomer, Program... there) throws Exception {
         var authority = new TestAuthority(evidence.directory(), "authority");
         var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var encryption = new Encryption(authority.file(), signed.certificate(), signed.key());
+        var clusterTls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
         var cluster = evidence.closing(
-                Cluster.encrypted(encryption, evidence.directory(), there.length, "--snapshot-count=200"));
+                Cluster.encrypted(clusterTls, evidence.directory(), there.length, "--snapshot-count=200"));
         cluster.start(List.of(there));
         var first = cluster.member(0);
         cluster.moveLeader(first);

@@ -16,9 +16,9 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
@@ -50,28 +50,28 @@ class HandOverForeignTest {
         member.start(Program.underTest());
         long lease;
         HashKVResponse ours;
-        try (var direct = new Direct(member)) {
-            lease = fill(direct);
-            ours = direct.hash();
+        try (var rawConnection = new RawConnection(member)) {
+            lease = fill(rawConnection);
+            ours = rawConnection.hash();
         }
         member.kill();
 
         // Ours again first: what it did not have in its bolt file yet comes from the log.
         member.start(Program.underTest());
-        try (var direct = new Direct(member)) {
-            assertSame(direct.hash(), ours);
-            assertLeaseHoldsItsKey(direct, lease);
-            direct.putAll(10, i -> put("ours-again", "v" + i));
-            ours = direct.hash();
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), ours);
+            assertLeaseHoldsItsKey(rawConnection, lease);
+            rawConnection.putAll(10, i -> put("ours-again", "v" + i));
+            ours = rawConnection.hash();
         }
         member.kill();
         assertGoBoltReads(member, ours.getHeader().getRevision(), KEYS);
 
         member.start(Program.etcd());
-        try (var direct = new Direct(member)) {
-            assertSame(direct.hash(), ours);
-            assertLeaseHoldsItsKey(direct, lease);
-            direct.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), ours);
+            assertLeaseHoldsItsKey(rawConnection, lease);
+            rawConnection.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
         }
     }
 
@@ -91,40 +91,40 @@ class HandOverForeignTest {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(Program.underTest());
         HashKVResponse ours;
-        try (var direct = new Direct(member)) {
-            direct.putAll(4_000, i -> put("big/" + i % 200, "v" + i + "x".repeat(15_000)));
-            Await.await("the file is large", Duration.ofSeconds(30), () -> dbSize(direct) > 50_000_000);
-            KVGrpc.newBlockingStub(direct.channel())
+        try (var rawConnection = new RawConnection(member)) {
+            rawConnection.putAll(4_000, i -> put("big/" + i % 200, "v" + i + "x".repeat(15_000)));
+            Await.await("the file is large", Duration.ofSeconds(30), () -> dbSize(rawConnection) > 50_000_000);
+            KVGrpc.newBlockingStub(rawConnection.channel())
                     .compact(CompactionRequest.newBuilder()
-                            .setRevision(direct.hash().getHeader().getRevision())
+                            .setRevision(rawConnection.hash().getHeader().getRevision())
                             .setPhysical(true)
                             .build());
-            Await.await("the file is small", Duration.ofSeconds(60), () -> dbSize(direct) < 12_000_000);
-            ours = direct.hash();
+            Await.await("the file is small", Duration.ofSeconds(60), () -> dbSize(rawConnection) < 12_000_000);
+            ours = rawConnection.hash();
         }
         member.kill();
         assertGoBoltReads(member, ours.getHeader().getRevision(), 200);
 
         member.start(Program.etcd());
-        try (var direct = new Direct(member)) {
-            assertSame(direct.hash(), ours);
-            direct.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), ours);
+            rawConnection.putAll(100, i -> put("theirs/" + i, "by etcd " + i));
         }
     }
 
-    private static long dbSize(Direct direct) {
-        return MaintenanceGrpc.newBlockingStub(direct.channel())
+    private static long dbSize(RawConnection rawConnection) {
+        return MaintenanceGrpc.newBlockingStub(rawConnection.channel())
                 .status(StatusRequest.getDefaultInstance())
                 .getDbSize();
     }
 
     /// 30,000 puts, deletes, a compaction in the middle, a lease with a key; returns the lease.
-    private static long fill(Direct direct) throws InterruptedException {
-        var kv = KVGrpc.newBlockingStub(direct.channel());
-        long lease = LeaseGrpc.newBlockingStub(direct.channel())
+    private static long fill(RawConnection rawConnection) throws InterruptedException {
+        var kv = KVGrpc.newBlockingStub(rawConnection.channel());
+        long lease = LeaseGrpc.newBlockingStub(rawConnection.channel())
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build())
                 .getID();
-        direct.putAll(PUTS / 2, i -> put("key/" + i % KEYS, "first " + i + "x".repeat(200)));
+        rawConnection.putAll(PUTS / 2, i -> put("key/" + i % KEYS, "first " + i + "x".repeat(200)));
         long middle = kv.put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("mortal"))
                         .setValue(ByteString.copyFromUtf8("x"))
@@ -132,7 +132,7 @@ class HandOverForeignTest {
                         .build())
                 .getHeader()
                 .getRevision();
-        direct.putAll(PUTS / 2, i -> put("key/" + i * 7 % KEYS, "second " + i));
+        rawConnection.putAll(PUTS / 2, i -> put("key/" + i * 7 % KEYS, "second " + i));
         var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("key/10"))
                 .setRangeEnd(ByteString.copyFromUtf8("key/11"))
@@ -142,7 +142,7 @@ class HandOverForeignTest {
                 .setRevision(middle)
                 .setPhysical(true)
                 .build());
-        direct.putAll(KEYS / 2, i -> put("key/" + i * 2, "third " + i));
+        rawConnection.putAll(KEYS / 2, i -> put("key/" + i * 2, "third " + i));
         return lease;
     }
 
@@ -151,9 +151,9 @@ class HandOverForeignTest {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(Program.etcd());
         HashKVResponse before;
-        try (var direct = new Direct(member)) {
-            direct.putAll(100, i -> put("k" + i % 10, "v" + i));
-            before = direct.hash();
+        try (var rawConnection = new RawConnection(member)) {
+            rawConnection.putAll(100, i -> put("k" + i % 10, "v" + i));
+            before = rawConnection.hash();
         }
         member.kill();
 
@@ -164,8 +164,8 @@ class HandOverForeignTest {
                                 + " cluster version: 3\\.4\\)\\.");
 
         member.start(Program.etcd());
-        try (var direct = new Direct(member)) {
-            assertSame(direct.hash(), before);
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), before);
         }
     }
 
@@ -173,11 +173,11 @@ class HandOverForeignTest {
     void aDirectoryOfEtcdThreeThreeIsAdopted() throws Exception {
         Member member = member("solo", "fresh-3.3");
         member.start(Program.underTest());
-        try (var direct = new Direct(member)) {
-            assertThat(value(direct, "k1")).isEqualTo("v1");
-            assertThat(value(direct, "lk")).isEqualTo("lv");
-            assertThat(value(direct, "foo")).isEmpty();
-            direct.putAll(100, i -> put("adopted/" + i, "v" + i));
+        try (var rawConnection = new RawConnection(member)) {
+            assertThat(value(rawConnection, "k1")).isEqualTo("v1");
+            assertThat(value(rawConnection, "lk")).isEqualTo("lv");
+            assertThat(value(rawConnection, "foo")).isEmpty();
+            rawConnection.putAll(100, i -> put("adopted/" + i, "v" + i));
         }
         assertTheSameUnderARealEtcd(member);
     }
@@ -186,9 +186,9 @@ class HandOverForeignTest {
     void aLogOfEtcdThreeTwoAloneIsEnough() throws Exception {
         Member member = member("solo", "fresh-3.2");
         member.start(Program.underTest());
-        try (var direct = new Direct(member)) {
-            assertThat(value(direct, "foo")).isEqualTo("bar");
-            direct.putAll(100, i -> put("adopted/" + i, "v" + i));
+        try (var rawConnection = new RawConnection(member)) {
+            assertThat(value(rawConnection, "foo")).isEqualTo("bar");
+            rawConnection.putAll(100, i -> put("adopted/" + i, "v" + i));
         }
         assertTheSameUnderARealEtcd(member);
     }
@@ -203,8 +203,8 @@ class HandOverForeignTest {
                 "it serves",
                 Duration.ofMinutes(1),
                 () -> member.get("/health").body().contains("health"));
-        try (var direct = new Direct(member)) {
-            assertThatThrownBy(() -> value(direct, "foo")).hasMessageContaining("user name is empty");
+        try (var rawConnection = new RawConnection(member)) {
+            assertThatThrownBy(() -> value(rawConnection, "foo")).hasMessageContaining("user name is empty");
         }
     }
 
@@ -247,9 +247,9 @@ class HandOverForeignTest {
                     Duration.ofSeconds(60),
                     () -> !rival.alive() || (rival.program().name().equals("etcd") && hasOpen(rival, "/snap/db")));
         }
-        try (var direct = new Direct(member)) {
-            direct.putAll(100, i -> put("k", "v" + i));
-            assertThat(direct.hash().getHeader().getRevision()).isEqualTo(101);
+        try (var rawConnection = new RawConnection(member)) {
+            rawConnection.putAll(100, i -> put("k", "v" + i));
+            assertThat(rawConnection.hash().getHeader().getRevision()).isEqualTo(101);
         }
         for (Member rival : rivals) {
             assertThat(rival.alive() && hasOpen(rival, ".wal"))
@@ -289,13 +289,13 @@ class HandOverForeignTest {
 
     private void assertTheSameUnderARealEtcd(Member member) throws Exception {
         HashKVResponse ours;
-        try (var direct = new Direct(member)) {
-            ours = direct.hash();
+        try (var rawConnection = new RawConnection(member)) {
+            ours = rawConnection.hash();
         }
         member.kill();
         member.start(Program.etcd());
-        try (var direct = new Direct(member)) {
-            assertSame(direct.hash(), ours);
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), ours);
         }
     }
 
@@ -307,8 +307,8 @@ class HandOverForeignTest {
         assertThat(actual.getHash()).as("hash").isEqualTo(expected.getHash());
     }
 
-    private static void assertLeaseHoldsItsKey(Direct direct, long lease) {
-        var answer = LeaseGrpc.newBlockingStub(direct.channel())
+    private static void assertLeaseHoldsItsKey(RawConnection rawConnection, long lease) {
+        var answer = LeaseGrpc.newBlockingStub(rawConnection.channel())
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
                         .setID(lease)
                         .setKeys(true)
@@ -317,8 +317,8 @@ class HandOverForeignTest {
         assertThat(answer.getKeysList()).containsExactly(ByteString.copyFromUtf8("mortal"));
     }
 
-    private static String value(Direct direct, String key) {
-        var answer = KVGrpc.newBlockingStub(direct.channel())
+    private static String value(RawConnection rawConnection, String key) {
+        var answer = KVGrpc.newBlockingStub(rawConnection.channel())
                 .range(RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .build());

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.lab.cluster.Encryption;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
@@ -45,8 +45,8 @@ class JetcdEncryptedForeignTest {
         member.start(Program.underTest());
     }
 
-    private Encryption encryption(Signed signed) {
-        return new Encryption(authority.file(), signed.certificate(), signed.key());
+    private ClusterTls encryption(Signed signed) {
+        return new ClusterTls(authority.file(), signed.certificate(), signed.key());
     }
 
     private Signed sign(String name) {

@@ -12,9 +12,9 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Evidence;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -126,11 +126,13 @@ class LeaseForeignTest {
 
     /// A new lease with one key.
     private long grant(Member member, long seconds, String key) {
-        Direct direct = cluster.direct(member);
-        long lease = direct.lease(CALL)
+        RawConnection rawConnection = cluster.direct(member);
+        long lease = rawConnection
+                .lease(CALL)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build())
                 .getID();
-        var _ = direct.kv(CALL)
+        var _ = rawConnection
+                .kv(CALL)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .setLease(lease)
@@ -143,7 +145,7 @@ class LeaseForeignTest {
         private static final long PAUSE_NANOS = 200_000_000;
 
         private final Cluster cluster;
-        private final List<Direct> members;
+        private final List<RawConnection> members;
         private final long lease;
         private final Thread thread;
         private volatile boolean stopping;
@@ -152,7 +154,7 @@ class LeaseForeignTest {
 
         Keeper(Cluster cluster, long lease) {
             this.cluster = cluster;
-            this.members = cluster.members().stream().map(Direct::new).toList();
+            this.members = cluster.members().stream().map(RawConnection::new).toList();
             this.lease = lease;
             this.thread = Thread.ofPlatform().name("keeper").daemon().start(this::run);
         }
@@ -164,7 +166,7 @@ class LeaseForeignTest {
             }
         }
 
-        private void stayWith(Direct member) {
+        private void stayWith(RawConnection member) {
             var over = new CountDownLatch(1);
             member.channel().resetConnectBackoff();
             StreamObserver<LeaseKeepAliveRequest> requests = LeaseGrpc.newStub(member.channel())
@@ -210,7 +212,7 @@ class LeaseForeignTest {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            members.forEach(Direct::close);
+            members.forEach(RawConnection::close);
         }
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.lab.cluster.Watching;
+import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
@@ -39,7 +39,7 @@ class MixedClusterForeignTest {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), programs.size()));
         cluster.start(programs);
         Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.GENTLE, 1));
-        Watching watching = evidence.closing(Watching.start(cluster.members(), 0));
+        VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 0));
 
         for (Member member : cluster.members()) {
             cluster.moveLeader(member);
@@ -60,7 +60,7 @@ class MixedClusterForeignTest {
         for (Member member : cluster.members()) {
             writers.verify(member);
         }
-        watching.verify(cluster.member(0), writers.timeline().newestRevision());
-        assertThat(watching.streams()).as("streams of the watch").isGreaterThan(1);
+        verifyingWatcher.verify(cluster.member(0), writers.timeline().newestRevision());
+        assertThat(verifyingWatcher.streams()).as("streams of the watch").isGreaterThan(1);
     }
 }

@@ -7,9 +7,9 @@ import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Contents;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.StateDigest;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
@@ -67,7 +67,7 @@ class PeerPortForeignTest {
     private long logged;
 
     /// What must not change.
-    private record State(long term, long leader, Set<Object> members, Contents contents) {}
+    private record State(long term, long leader, Set<Object> members, StateDigest contents) {}
 
     @BeforeAll
     static void start() throws Exception {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.lab.cluster.Watching;
+import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
@@ -68,7 +68,7 @@ class RollingUpgradeForeignTest {
         Cluster cluster =
                 evidence.closing(Cluster.of(evidence.directory(), 3)).start(Collections.nCopies(3, way.from()));
         Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.GENTLE, 4));
-        Watching watching = evidence.closing(Watching.start(cluster.members(), 2));
+        VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 2));
         awaitClusterVersion(cluster, way.before());
         long begin = System.nanoTime();
 
@@ -97,7 +97,7 @@ class RollingUpgradeForeignTest {
         for (Member member : cluster.members()) {
             writers.verify(member);
         }
-        watching.verify(leader, writers.timeline().newestRevision());
+        verifyingWatcher.verify(leader, writers.timeline().newestRevision());
         assertThat(writers.timeline().longestGapNanos(begin))
                 .as("longest time without an acknowledged write, ns; %s", writers.timeline())
                 .isLessThan(LONGEST_GAP_NANOS);

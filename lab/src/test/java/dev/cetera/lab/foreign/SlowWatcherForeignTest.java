@@ -10,9 +10,9 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.CallOptions;
@@ -47,23 +47,23 @@ class SlowWatcherForeignTest {
     final Evidence evidence = new Evidence();
 
     private Member member;
-    private Direct direct;
+    private RawConnection rawConnection;
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
         member = evidence.closing(Member.in(evidence.directory(), "solo"));
         // With little heap, a server that keeps what nobody reads ends here instead of growing.
         member.start(Program.underLoad().with(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
-        direct = evidence.closing(new Direct(member));
+        rawConnection = evidence.closing(new RawConnection(member));
     }
 
     @Test
     void aWatcherFarBehindCatchesUpWithoutDelayingPuts() throws Exception {
         int behind = 200_000;
-        direct.putAll(behind, i -> put("w/" + i % 1000, "%08d".formatted(i)));
+        rawConnection.putAll(behind, i -> put("w/" + i % 1000, "%08d".formatted(i)));
         Histogram alone = putsOneByOne(500);
 
-        var watcher = new CatchingUp(direct);
+        var watcher = new CatchingUp(rawConnection);
         Histogram beside = new Histogram(3);
         do {
             beside.add(putsOneByOne(100));
@@ -87,7 +87,7 @@ class SlowWatcherForeignTest {
         }
         // 160 MB of events for each of them, 3.2 GB together.
         ByteString big = ByteString.copyFrom(new byte[8192]);
-        direct.putAll(
+        rawConnection.putAll(
                 20_000,
                 i -> PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("w/" + i % 100))
@@ -101,7 +101,7 @@ class SlowWatcherForeignTest {
         assertThat(residentBytes()).as("resident memory").isLessThan(MAX_RESIDENT_BYTES);
         assertThat(member.get("/health").body()).contains("true");
         // One who begins to read gets what there is, in order.
-        var late = new CatchingUp(direct);
+        var late = new CatchingUp(rawConnection);
         Await.await("a new watcher is served beside them", Duration.ofSeconds(60), () -> late.seen() >= 21_000);
         late.check();
         deaf.forEach(call -> call.cancel("the test is over", null));
@@ -109,7 +109,7 @@ class SlowWatcherForeignTest {
 
     /// Latencies of puts by one client, one after the other.
     private Histogram putsOneByOne(int count) {
-        var kv = KVGrpc.newBlockingStub(direct.channel());
+        var kv = KVGrpc.newBlockingStub(rawConnection.channel());
         var latency = new Histogram(3);
         for (int i = 0; i < count; i++) {
             long start = System.nanoTime();
@@ -129,7 +129,7 @@ class SlowWatcherForeignTest {
 
     /// A stream of its own that takes the answer to its creation and nothing more.
     private ClientCall<WatchRequest, WatchResponse> deafWatcher() {
-        var call = direct.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        var call = rawConnection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var created = new AtomicLong();
         call.start(
                 new ClientCall.Listener<>() {
@@ -170,8 +170,8 @@ class SlowWatcherForeignTest {
         private final AtomicLong seen = new AtomicLong();
         private final AtomicReference<@Nullable String> wrong = new AtomicReference<>();
 
-        CatchingUp(Direct direct) {
-            this.call = direct.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        CatchingUp(RawConnection rawConnection) {
+            this.call = rawConnection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
             call.start(this, new Metadata());
             call.request(1);
             call.sendMessage(everythingFrom(1));

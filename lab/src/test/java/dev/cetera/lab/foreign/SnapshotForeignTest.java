@@ -7,10 +7,10 @@ import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.Contents;
-import dev.cetera.lab.cluster.Direct;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.lab.cluster.StateDigest;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -61,20 +61,21 @@ class SnapshotForeignTest {
 
     /// Afterwards `late` leads and serves what it got, and restarts from its own files.
     private void catchesUp(Cluster cluster, Member late, Member leader) throws Exception {
-        Direct direct = cluster.direct(leader);
-        long lease = direct.lease(CALL)
+        RawConnection rawConnection = cluster.direct(leader);
+        long lease = rawConnection
+                .lease(CALL)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build())
                 .getID();
         cluster.moveLeader(leader);
-        direct.putAll(100, i -> put("before/" + i, i, 0));
+        rawConnection.putAll(100, i -> put("before/" + i, i, 0));
         late.kill();
-        direct.putAll(MISSED, i -> put("missed/" + i % 1000, i, i == 7 ? lease : 0));
+        rawConnection.putAll(MISSED, i -> put("missed/" + i % 1000, i, i == 7 ? lease : 0));
         assertThat(cluster.leader()).isSameAs(leader);
 
         late.start(late.program());
         cluster.awaitSame();
         cluster.moveLeader(late);
-        Direct caughtUp = cluster.direct(late);
+        RawConnection caughtUp = cluster.direct(late);
         caughtUp.putAll(100, i -> put("after/" + i, i, 0));
         assertThat(caughtUp.lease(CALL)
                         .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
@@ -83,7 +84,7 @@ class SnapshotForeignTest {
                                 .build())
                         .getGrantedTTL())
                 .isEqualTo(3600);
-        Contents all = cluster.awaitSame();
+        StateDigest all = cluster.awaitSame();
         late.kill();
         late.start(late.program());
         assertThat(cluster.awaitSame()).isEqualTo(all);

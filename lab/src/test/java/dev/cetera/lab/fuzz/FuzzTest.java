@@ -100,25 +100,28 @@ final class FuzzTest {
 
     private static void hunt(String name) throws IOException {
         var target = Targets.named(name);
-        var hunt = Hunt.unguided(target, new Random(name.hashCode()));
+        var fuzzLoop = FuzzLoop.unguided(target, new Random(name.hashCode()));
         var bugs = new ArrayList<String>();
-        corpus(name).forEach((file, input) -> note(bugs, file, hunt, hunt.take(input)));
-        target.seeds().forEach(seed -> note(bugs, "a seed", hunt, hunt.take(seed)));
+        corpus(name).forEach((file, input) -> note(bugs, file, fuzzLoop, fuzzLoop.take(input)));
+        target.seeds().forEach(seed -> note(bugs, "a seed", fuzzLoop, fuzzLoop.take(seed)));
         int inputs = INPUTS.getOrDefault(name, 100);
         for (int i = 0; i < inputs && bugs.isEmpty(); i++) {
-            note(bugs, "input " + i, hunt, hunt.step());
+            note(bugs, "input " + i, fuzzLoop, fuzzLoop.step());
         }
         assertThat(bugs).isEmpty();
-        assertThat(hunt.accepted()).isPositive();
+        assertThat(fuzzLoop.accepted()).isPositive();
         assertThat(INPUTS).containsKey(name);
     }
 
     private static void note(
-            List<String> bugs, String what, Hunt hunt, Hunt.@org.jspecify.annotations.Nullable Found found) {
+            List<String> bugs,
+            String what,
+            FuzzLoop fuzzLoop,
+            FuzzLoop.@org.jspecify.annotations.Nullable Found found) {
         if (found != null) {
             try {
                 var file = Files.createTempFile("fuzz-", ".input");
-                Files.write(file, hunt.minimized(found));
+                Files.write(file, fuzzLoop.minimized(found));
                 bugs.add(what + ", kept in " + file + ": " + found.finding());
             } catch (IOException failed) {
                 fail(failed);

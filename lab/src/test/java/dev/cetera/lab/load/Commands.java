@@ -18,8 +18,8 @@ final class Commands {
     private Commands() {}
 
     /// "cetera" is what the tests try.
-    static Contenders contenders() {
-        return new Contenders(name -> name.equals("cetera") ? Program.underLoad() : Program.named(name));
+    static ServerOptions contenders() {
+        return new ServerOptions(name -> name.equals("cetera") ? Program.underLoad() : Program.named(name));
     }
 
     static Told run(Object command, String... arguments) {

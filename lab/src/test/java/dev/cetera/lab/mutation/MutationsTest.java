@@ -28,9 +28,7 @@ class MutationsTest {
     @Test
     void everyMutationFitsTheSource() {
         for (var mutation : Mutations.all()) {
-            assertThat(BrokenProduct.edited(mutation.edits()))
-                    .as(mutation.name())
-                    .isNotEmpty();
+            assertThat(Mutant.edited(mutation.edits())).as(mutation.name()).isNotEmpty();
         }
     }
 
@@ -86,7 +84,7 @@ class MutationsTest {
 
     @Test
     void aBrokenProductGoesAwayWithWhoMadeIt() {
-        var broken = new WeakReference<>(BrokenProduct.of(List.of()));
+        var broken = new WeakReference<>(Mutant.of(List.of()));
         var product = broken.get();
         if (product != null) {
             product.simulate(0, 1);
@@ -115,7 +113,7 @@ class MutationsTest {
     void aMutationThatCanNotBeCompiledIsAnError() {
         var edit = new Mutation.Edit(
                 "raft/src/main/java/dev/cetera/raft/Quorum.java", "        return voters / 2 + 1;\n", "return 1\n");
-        assertThatThrownBy(() -> BrokenProduct.of(List.of(edit)))
+        assertThatThrownBy(() -> Mutant.of(List.of(edit)))
                 .isInstanceOf(MutationException.class)
                 .hasMessageContaining("Quorum.java")
                 .hasMessageContaining("';' expected");

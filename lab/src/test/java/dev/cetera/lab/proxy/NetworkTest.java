@@ -3,7 +3,7 @@ package dev.cetera.lab.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.lab.proxy.Conditions.Passage;
+import dev.cetera.lab.proxy.Conditions.LinkState;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.io.IOException;
@@ -248,6 +248,6 @@ class NetworkTest {
         assertThatThrownBy(() -> Conditions.FAIR.withRate(0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("rate");
-        assertThat(Conditions.SILENT.passage()).isEqualTo(Passage.SILENT);
+        assertThat(Conditions.SILENT.passage()).isEqualTo(LinkState.SILENT);
     }
 }

@@ -2,7 +2,7 @@ package dev.cetera.lab.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.workload.Kind;
+import dev.cetera.lab.workload.OperationKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -30,14 +30,14 @@ class ClusterSimulationTest {
         reports.addAll(run(5, SEEDS / 4));
         var sum = reports.stream().reduce(Report.NOTHING, Report::plus);
         // All of it must have happened for this to mean anything.
-        for (var kind : Kind.values()) {
-            if (kind != Kind.COUNT) { // which shows as a range and a transaction
+        for (var kind : OperationKind.values()) {
+            if (kind != OperationKind.COUNT) { // which shows as a range and a transaction
                 assertThat(sum.of("requests", kind.name()))
                         .as("requests %s", kind)
                         .isPositive();
             }
         }
-        for (var kind : Troubles.Kind.values()) {
+        for (var kind : FaultSchedule.Kind.values()) {
             assertThat(sum.of("faults", kind.name())).as("faults %s", kind).isPositive();
         }
         for (var event : List.of("elections", "snapshots", "members changed", "leases ended")) {
@@ -50,7 +50,7 @@ class ClusterSimulationTest {
         assertThat(sum.of("checks", "saved snapshots")).isPositive();
         assertThat(sum.of("checks", "calm calls")).isGreaterThan(SEEDS);
         assertThat(sum.of("checks", "undecided")).isLessThan(SEEDS / 4);
-        assertThat(sum.of("rot", Rot.Outcome.REFUSED.name())).isPositive();
+        assertThat(sum.of("rot", BitFlips.Outcome.REFUSED.name())).isPositive();
     }
 
     @Test
@@ -60,22 +60,22 @@ class ClusterSimulationTest {
 
     @Test
     void aVoteThatIsSentBeforeItIsPersistedIsNoticed() {
-        assertNoticed(Sabotage.VOTE_NOT_PERSISTED, 40, " voted ");
+        assertNoticed(InjectedBug.VOTE_NOT_PERSISTED, 40, " voted ");
     }
 
     @Test
     void anAppendThatIsAcknowledgedBeforeItIsSyncedIsNoticed() {
-        assertNoticed(Sabotage.ENTRIES_NOT_PERSISTED, 40, "has told its leader|leads term .* without|committed");
+        assertNoticed(InjectedBug.ENTRIES_NOT_PERSISTED, 40, "has told its leader|leads term .* without|committed");
     }
 
     @Test
     void aReadWithoutAQuorumIsNoticed() {
-        assertNoticed(Sabotage.READ_WITHOUT_QUORUM, 80, "was applied before the read began|StrictSerializability");
+        assertNoticed(InjectedBug.READ_WITHOUT_QUORUM, 80, "was applied before the read began|StrictSerializability");
     }
 
     @Test
     void aChangeOfTheMembersThatIsAppliedEarlyIsNoticed() {
-        assertNoticed(Sabotage.CONFIGURATION_EARLY, 60, "committed.*CONF_CHANGE");
+        assertNoticed(InjectedBug.CONFIGURATION_EARLY, 60, "committed.*CONF_CHANGE");
     }
 
     private static List<Report> run(int members, int seeds) {
@@ -86,19 +86,19 @@ class ClusterSimulationTest {
     }
 
     /// @param complaint what must be noticed, as a regular expression
-    private static void assertNoticed(Sabotage sabotage, int mostSeeds, String complaint) {
+    private static void assertNoticed(InjectedBug injectedBug, int mostSeeds, String complaint) {
         var noticed = LongStream.range(0, mostSeeds)
                 .parallel()
-                .mapToObj(seed -> complaint(seed, sabotage))
+                .mapToObj(seed -> complaint(seed, injectedBug))
                 .filter(Objects::nonNull)
                 .filter(what -> what.matches("(?s).*(" + complaint + ").*"))
                 .findAny();
-        assertThat(noticed).as("%s in %s seeds", sabotage, mostSeeds).isPresent();
+        assertThat(noticed).as("%s in %s seeds", injectedBug, mostSeeds).isPresent();
     }
 
-    private static @Nullable String complaint(long seed, Sabotage sabotage) {
+    private static @Nullable String complaint(long seed, InjectedBug injectedBug) {
         try {
-            ClusterSimulation.run(seed, 3, sabotage, Trace.Reader.NOBODY);
+            ClusterSimulation.run(seed, 3, injectedBug, Trace.Reader.NOBODY);
             return null;
         } catch (SimulationFailure noticed) {
             return String.valueOf(Objects.requireNonNull(noticed.getCause()).getMessage());

@@ -84,7 +84,7 @@ class SimEvidenceTest {
 
     private static @Nullable SimulationFailure failure(long seed) {
         try {
-            ClusterSimulation.run(seed, 3, Sabotage.ENTRIES_NOT_PERSISTED, Trace.Reader.NOBODY);
+            ClusterSimulation.run(seed, 3, InjectedBug.ENTRIES_NOT_PERSISTED, Trace.Reader.NOBODY);
             return null;
         } catch (SimulationFailure failed) {
             return failed;

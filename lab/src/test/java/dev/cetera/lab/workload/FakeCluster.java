@@ -6,7 +6,7 @@ import java.util.Random;
 
 /// Two members with one store, and a workload that asks them.
 final class FakeCluster {
-    final FakeStage stage = new FakeStage();
+    final FakeScheduler stage = new FakeScheduler();
     final FakeStore store = new FakeStore();
     final FakeMember one = new FakeMember(stage, store, "one", 101);
     final FakeMember two = new FakeMember(stage, store, "two", 102);
@@ -23,14 +23,14 @@ final class FakeCluster {
 
     FakeCluster run(long seconds) {
         workload.begin();
-        stage.pass(seconds * FakeStage.SECOND);
+        stage.pass(seconds * FakeScheduler.SECOND);
         return this;
     }
 
     FakeCluster end() {
         workload.end();
         for (int i = 0; i < 200 && !workload.isSettled(); i++) {
-            stage.pass(FakeStage.SECOND / 5);
+            stage.pass(FakeScheduler.SECOND / 5);
         }
         return this;
     }

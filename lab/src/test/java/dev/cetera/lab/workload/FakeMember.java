@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A member, and the way to it. It answers after a while, from a [FakeStore].
 final class FakeMember extends Channel {
-    private static final long ON_THE_WAY = FakeStage.MILLISECOND;
-    private static final long WATCH_ROUND = 5 * FakeStage.MILLISECOND;
+    private static final long ON_THE_WAY = FakeScheduler.MILLISECOND;
+    private static final long WATCH_ROUND = 5 * FakeScheduler.MILLISECOND;
 
-    private final FakeStage stage;
+    private final FakeScheduler stage;
     private final FakeStore store;
     private final String name;
     private final long id;
@@ -44,15 +44,15 @@ final class FakeMember extends Channel {
     /// Largest number of events in a part of a response, for watches that take parts.
     int part = Integer.MAX_VALUE;
 
-    FakeMember(FakeStage stage, FakeStore store, String name, long id) {
+    FakeMember(FakeScheduler stage, FakeStore store, String name, long id) {
         this.stage = stage;
         this.store = store;
         this.name = name;
         this.id = id;
     }
 
-    Door door() {
-        return new Door(name, this);
+    Endpoint door() {
+        return new Endpoint(name, this);
     }
 
     /// Ends all calls under way.

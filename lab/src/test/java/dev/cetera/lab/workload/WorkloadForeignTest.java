@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.check.Checks;
-import dev.cetera.lab.check.Slack;
+import dev.cetera.lab.check.TimeTolerance;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
@@ -50,14 +50,14 @@ class WorkloadForeignTest {
     private History run(Program program, long seed, Profile profile) throws Exception {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(program);
-        try (var stage = new ExecutorStage()) {
+        try (var stage = new ExecutorScheduler()) {
             URI endpoint = URI.create(member.endpoint());
             ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
                     .usePlaintext()
                     .executor(stage.executor())
                     .build();
             try {
-                var door = new Door(member.name(), channel);
+                var door = new Endpoint(member.name(), channel);
                 var workload = new Workload(stage, _ -> door, profile, new Random(seed));
                 stage.in(0, workload::begin);
                 stage.in(LENGTH.toNanos(), workload::end);
@@ -76,8 +76,8 @@ class WorkloadForeignTest {
 
     private static void assertSensible(History history) {
         long calm = history.operations().getFirst().called();
-        var story = Checks.check(history, Slack.calmSince(calm, CLOCK_RATE, OVERDUE.toNanos()));
-        assertThat(story.undecided()).isNull();
+        var linearization = Checks.check(history, TimeTolerance.calmSince(calm, CLOCK_RATE, OVERDUE.toNanos()));
+        assertThat(linearization.undecided()).isNull();
         assertThat(history.operations()).hasSizeGreaterThan(50);
         assertThat(history.operations()).anyMatch(operation -> operation.outcome() instanceof Outcome.Answered);
         var malformed = List.of(

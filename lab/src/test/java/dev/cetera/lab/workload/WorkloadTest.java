@@ -25,22 +25,28 @@ import org.junit.jupiter.api.Test;
 class WorkloadTest {
     @Test
     void everyKindOfRequestOccurs() {
-        var cluster = new FakeCluster(FakeCluster.usual(1).with(Kind.COMPACT, 1).withOperators(), 1).run(40);
+        var cluster = new FakeCluster(
+                        FakeCluster.usual(1).with(OperationKind.COMPACT, 1).withOperators(), 1)
+                .run(40);
 
-        var tally = cluster.workload.tally();
-        for (var kind : Kind.values()) {
-            if (kind == Kind.COUNT) {
+        var outcomeCounts = cluster.workload.tally();
+        for (var kind : OperationKind.values()) {
+            if (kind == OperationKind.COUNT) {
                 assertThat(cluster.workload.counts()).isNotEmpty();
-            } else if (kind == Kind.ACCOUNT) {
-                assertThat(tally.row(kind).answered()).as("without users").isZero();
-            } else if (kind == Kind.MOVE_LEADER) {
-                assertThat(tally.row(kind).refused()).isPositive();
+            } else if (kind == OperationKind.ACCOUNT) {
+                assertThat(outcomeCounts.row(kind).answered())
+                        .as("without users")
+                        .isZero();
+            } else if (kind == OperationKind.MOVE_LEADER) {
+                assertThat(outcomeCounts.row(kind).refused()).isPositive();
             } else {
-                assertThat(tally.row(kind).answered()).as(kind.toString()).isPositive();
+                assertThat(outcomeCounts.row(kind).answered())
+                        .as(kind.toString())
+                        .isPositive();
             }
         }
-        assertThat(tally.events()).isPositive();
-        assertThat(tally.legs()).isGreaterThan(tally.watches());
+        assertThat(outcomeCounts.events()).isPositive();
+        assertThat(outcomeCounts.legs()).isGreaterThan(outcomeCounts.watches());
     }
 
     @Test
@@ -194,7 +200,7 @@ class WorkloadTest {
 
     @Test
     void noValueIsWrittenTwiceButTheEmptyOne() {
-        var history = new FakeCluster(FakeCluster.usual(9).with(Kind.COUNT, 0), 9)
+        var history = new FakeCluster(FakeCluster.usual(9).with(OperationKind.COUNT, 0), 9)
                 .run(20)
                 .history();
         var values = new ArrayList<ByteString>();
@@ -222,7 +228,7 @@ class WorkloadTest {
 
     @Test
     void countersAreWhatClientsMadeOfThem() {
-        var cluster = new FakeCluster(FakeCluster.usual(10).with(Kind.COUNT, 40), 10);
+        var cluster = new FakeCluster(FakeCluster.usual(10).with(OperationKind.COUNT, 40), 10);
         cluster.one.silent = true;
         cluster.run(20).end();
 
@@ -235,7 +241,7 @@ class WorkloadTest {
 
     @Test
     void leasesAreKeptAliveForAWhile() {
-        var history = new FakeCluster(FakeCluster.usual(11).with(Kind.KEEP_ALIVE, 20), 11)
+        var history = new FakeCluster(FakeCluster.usual(11).with(OperationKind.KEEP_ALIVE, 20), 11)
                 .run(20)
                 .history();
         var renewals = history.operations().stream()
@@ -253,7 +259,7 @@ class WorkloadTest {
     @Test
     void aSnapshotIsHandedOverWhole() {
         var saved = new ArrayList<String>();
-        var cluster = new FakeCluster(FakeCluster.usual(12).with(Kind.SNAPSHOT, 10), 12);
+        var cluster = new FakeCluster(FakeCluster.usual(12).with(OperationKind.SNAPSHOT, 10), 12);
         cluster.workload.onSnapshot((member, snapshot) -> saved.add(member + " " + snapshot.toStringUtf8()));
         cluster.run(20);
 
@@ -266,11 +272,11 @@ class WorkloadTest {
         cluster.one.failure = Status.UNAVAILABLE;
         cluster.two.failure = Status.UNAVAILABLE;
         cluster.workload.readAll();
-        cluster.stage.pass(5 * FakeStage.SECOND);
+        cluster.stage.pass(5 * FakeScheduler.SECOND);
         assertThat(cluster.workload.isIdle()).isFalse();
 
         cluster.one.failure = null;
-        cluster.stage.pass(5 * FakeStage.SECOND);
+        cluster.stage.pass(5 * FakeScheduler.SECOND);
         assertThat(cluster.workload.isIdle()).isTrue();
         assertThat(cluster.history().operations().getLast().outcome())
                 .isInstanceOfSatisfying(
@@ -282,21 +288,21 @@ class WorkloadTest {
 
     @Test
     void inPeaceNobodyMovesLeadersOrGivesUpACall() {
-        var profile = FakeCluster.usual(16).with(Kind.MOVE_LEADER, 100).with(Kind.DEFRAGMENT, 100);
+        var profile = FakeCluster.usual(16).with(OperationKind.MOVE_LEADER, 100).with(OperationKind.DEFRAGMENT, 100);
         var cluster = new FakeCluster(profile, 16).run(5);
         cluster.workload.goOnInPeace();
         int before = cluster.history().operations().size();
-        cluster.stage.pass(5 * FakeStage.SECOND);
+        cluster.stage.pass(5 * FakeScheduler.SECOND);
         cluster.one.silent = true;
         cluster.two.silent = true;
-        cluster.stage.pass(20 * FakeStage.SECOND);
+        cluster.stage.pass(20 * FakeScheduler.SECOND);
 
         assertThat(cluster.end().workload.isIdle()).isFalse();
         var operations = cluster.history().operations();
         assertThat(operations.subList(before, operations.size()))
                 .isNotEmpty()
-                .extracting(operation -> Kind.of(operation.request()))
-                .doesNotContain(Kind.MOVE_LEADER, Kind.DEFRAGMENT);
+                .extracting(operation -> OperationKind.of(operation.request()))
+                .doesNotContain(OperationKind.MOVE_LEADER, OperationKind.DEFRAGMENT);
     }
 
     @Test
@@ -318,7 +324,7 @@ class WorkloadTest {
                 .run(10)
                 .end();
         var history = cluster.history();
-        cluster.stage.pass(20 * FakeStage.SECOND);
+        cluster.stage.pass(20 * FakeScheduler.SECOND);
 
         assertThat(cluster.workload.isSettled()).isTrue();
         assertThat(cluster.history().operations()).isEqualTo(history.operations());

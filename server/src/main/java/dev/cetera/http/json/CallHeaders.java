@@ -42,7 +42,7 @@ final class CallHeaders {
     }
 
     /// Nanoseconds that the call may take, null for as long as it likes.
-    static @Nullable Long timeoutNanos(HttpHeaders headers) throws Malformed {
+    static @Nullable Long timeoutNanos(HttpHeaders headers) throws MalformedRequestException {
         var text = headers.get(TIMEOUT, "");
         if (text.isEmpty()) {
             return null;
@@ -56,8 +56,8 @@ final class CallHeaders {
                 return nanos == 0 ? null : (Long) nanos;
             }
         } catch (NumberFormatException unreadable) {
-            throw new Malformed("invalid grpc-timeout: " + text);
+            throw new MalformedRequestException("invalid grpc-timeout: " + text);
         }
-        throw new Malformed("invalid grpc-timeout: " + text);
+        throw new MalformedRequestException("invalid grpc-timeout: " + text);
     }
 }

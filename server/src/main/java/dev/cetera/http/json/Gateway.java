@@ -1,7 +1,7 @@
 package dev.cetera.http.json;
 
-import dev.cetera.apply.Room;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.rpc.InProcessChannel;
 import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,7 +19,7 @@ public final class Gateway {
     /// For answers of transactions and deletions, and what streams tell: they are written from memory.
     private static final double HEAP_SHARE = 0.125;
 
-    private final Ways ways;
+    private final CallContext callContext;
 
     /// What every exchange needs. Shared.
     ///
@@ -28,7 +28,12 @@ public final class Gateway {
     /// @param patienceMillis for the body of a call with one request, and for a client that reads nothing
     /// @param partialBytes of requests that have come in part, on all connections
     /// @param answers      for what has to be held until it is written
-    record Ways(Channel calls, int maxTextBytes, long patienceMillis, AtomicLong partialBytes, Room answers) {
+    record CallContext(
+            Channel calls,
+            int maxTextBytes,
+            long patienceMillis,
+            AtomicLong partialBytes,
+            ResponseMemoryBudget answers) {
         boolean hasRoom() {
             return partialBytes.get() <= MAX_PARTIAL_BYTES;
         }
@@ -38,21 +43,21 @@ public final class Gateway {
     /// @param maxMessageBytes of a gRPC request
     /// @param patienceMillis  in which the body of a call with one request must have come, and a client must read
     ///     something
-    public Gateway(LocalCalls calls, int maxMessageBytes, long patienceMillis) {
-        this(calls, maxMessageBytes, patienceMillis, Room.ofHeap(HEAP_SHARE));
+    public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis) {
+        this(calls, maxMessageBytes, patienceMillis, ResponseMemoryBudget.ofHeap(HEAP_SHARE));
     }
 
     /// As above.
     ///
     /// @param answers for what has to be held until it is written
-    Gateway(LocalCalls calls, int maxMessageBytes, long patienceMillis, Room answers) {
+    Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ResponseMemoryBudget answers) {
         int maxText = (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_MORE);
-        ways = new Ways(calls.channel(), maxText, patienceMillis, new AtomicLong(), answers);
+        callContext = new CallContext(calls.channel(), maxText, patienceMillis, new AtomicLong(), answers);
     }
 
     /// For one connection, to stand between HTTP's codec and the pages. It takes one request at a time, and
     /// passes on what is not the gateway's.
     public ChannelHandler newHandler() {
-        return new GatewayHandler(ways);
+        return new GatewayHandler(callContext);
     }
 }

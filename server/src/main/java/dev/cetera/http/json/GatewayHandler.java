@@ -19,16 +19,16 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     private static final long HANG_UP_MILLIS = 500;
 
-    private final Gateway.Ways ways;
-    private @Nullable Exchange<?> exchange;
-    private @Nullable HttpAnswer answer;
+    private final Gateway.CallContext callContext;
+    private @Nullable GatewayCall<?> gatewayCall;
+    private @Nullable HttpResponseSink answer;
     private boolean passing;
 
     /// Of the request's body, since nobody wants more of it.
     private long passedOver;
 
-    GatewayHandler(Gateway.Ways ways) {
-        this.ways = ways;
+    GatewayHandler(Gateway.CallContext callContext) {
+        this.callContext = callContext;
     }
 
     @Override
@@ -55,22 +55,22 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (request.decoderResult().isFailure() || (moved == null && !Routes.covers(path))) {
             return false;
         }
-        exchange = null;
+        gatewayCall = null;
         passedOver = 0;
-        var its = new HttpAnswer(ctx, request);
+        var its = new HttpResponseSink(ctx, request);
         answer = its;
         var route = Routes.at(path);
         if (moved != null) {
             moved(its, moved, request.method().name().equals("GET"));
         } else if (route == null) {
             its.text(404, "Not Found");
-        } else if (SocketHandler.isAskedFor(request)) {
+        } else if (WebSocketHandler.isAskedFor(request)) {
             socket(ctx, request, route, its);
         } else if (!request.method().name().equals("POST")) {
             its.text(405, "Method Not Allowed");
         } else {
-            var begun = new Exchange<>(ctx, ways, route, its);
-            exchange = begun;
+            var begun = new GatewayCall<>(ctx, callContext, route, its);
+            gatewayCall = begun;
             begun.begin(request.headers());
             if (begun.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
                 its.goOn();
@@ -79,9 +79,9 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         return true;
     }
 
-    private void socket(ChannelHandlerContext ctx, HttpRequest request, Route<?> route, HttpAnswer answer) {
-        if (SocketHandler.canBe(ctx, request)) {
-            ctx.pipeline().replace(this, null, new SocketHandler(ways, route, request));
+    private void socket(ChannelHandlerContext ctx, HttpRequest request, Route<?> route, HttpResponseSink answer) {
+        if (WebSocketHandler.canBe(ctx, request)) {
+            ctx.pipeline().replace(this, null, new WebSocketHandler(callContext, route, request));
         } else {
             answer.text(400, "Bad Request");
         }
@@ -92,7 +92,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         return query < 0 ? request.uri() : request.uri().substring(0, query);
     }
 
-    private static void moved(HttpAnswer answer, String to, boolean shown) {
+    private static void moved(HttpResponseSink answer, String to, boolean shown) {
         if (shown) {
             answer.all(
                     301,
@@ -111,8 +111,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             var _ = ctx.close(); // the body is no HTTP: nothing that follows can be understood
             return;
         }
-        if (exchange != null && exchange.wantsMore()) {
-            exchange.content(content.content(), last);
+        if (gatewayCall != null && gatewayCall.wantsMore()) {
+            gatewayCall.content(content.content(), last);
         } else {
             passOver(ctx, content.content().readableBytes());
         }
@@ -140,8 +140,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        if (exchange != null) {
-            exchange.pump();
+        if (gatewayCall != null) {
+            gatewayCall.pump();
         }
         ctx.fireChannelWritabilityChanged();
     }
@@ -158,8 +158,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void cut() {
-        var under = exchange;
-        exchange = null;
+        var under = gatewayCall;
+        gatewayCall = null;
         if (under != null) {
             under.cut();
         }

@@ -17,7 +17,7 @@ final class GoBase64 {
 
     private GoBase64() {}
 
-    static byte[] decode(String text) throws Malformed {
+    static byte[] decode(String text) throws MalformedRequestException {
         var out = new byte[text.length() / 4 * 3 + 3];
         int length = 0;
         int bits = 0;
@@ -52,7 +52,7 @@ final class GoBase64 {
     }
 
     /// Checks the text from its first padding on.
-    private static void end(String text, int padding, int digits) throws Malformed {
+    private static void end(String text, int padding, int digits) throws MalformedRequestException {
         if (digits < 2) {
             throw illegal(padding);
         }
@@ -79,7 +79,7 @@ final class GoBase64 {
         return at;
     }
 
-    private static Malformed illegal(int at) {
-        return new Malformed("illegal base64 data at input byte " + at);
+    private static MalformedRequestException illegal(int at) {
+        return new MalformedRequestException("illegal base64 data at input byte " + at);
     }
 }

@@ -28,7 +28,7 @@ final class JsonSyntax {
     ///
     /// @param endEarly what is said when the text ends within the value
     /// @return where the value ends
-    static int pass(byte[] text, int from, int end, String endEarly) throws Malformed {
+    static int pass(byte[] text, int from, int end, String endEarly) throws MalformedRequestException {
         var syntax = new JsonSyntax(text, from, end, endEarly);
         syntax.value();
         return syntax.at;
@@ -47,14 +47,14 @@ final class JsonSyntax {
         return c == ' ' || c == '\n' || c == '\r' || c == '\t';
     }
 
-    private void value() throws Malformed {
+    private void value() throws MalformedRequestException {
         do {
             begin();
         } while (depth > 0 && goesOn());
     }
 
     /// Passes over a value, or only into it when another one follows within.
-    private void begin() throws Malformed {
+    private void begin() throws MalformedRequestException {
         while (true) {
             switch (next()) {
                 case '{' -> {
@@ -88,7 +88,7 @@ final class JsonSyntax {
     }
 
     /// After a value within another: whether one more follows. Passes over the ends of all that end here.
-    private boolean goesOn() throws Malformed {
+    private boolean goesOn() throws MalformedRequestException {
         while (depth > 0) {
             byte c = next();
             boolean object = objects.get(depth - 1);
@@ -107,9 +107,9 @@ final class JsonSyntax {
         return false;
     }
 
-    private void push(boolean object) throws Malformed {
+    private void push(boolean object) throws MalformedRequestException {
         if (depth == MAX_DEPTH) {
-            throw new Malformed("exceeded max depth");
+            throw new MalformedRequestException("exceeded max depth");
         }
         objects.set(depth++, object);
         at++;
@@ -120,7 +120,7 @@ final class JsonSyntax {
         at++;
     }
 
-    private void name() throws Malformed {
+    private void name() throws MalformedRequestException {
         if (next() != '"') {
             throw wrong("looking for beginning of object key string");
         }
@@ -131,7 +131,7 @@ final class JsonSyntax {
         at++;
     }
 
-    private void string() throws Malformed {
+    private void string() throws MalformedRequestException {
         at++;
         while (true) {
             byte c = here();
@@ -150,7 +150,7 @@ final class JsonSyntax {
         }
     }
 
-    private void escape() throws Malformed {
+    private void escape() throws MalformedRequestException {
         byte c = here();
         if ("bfnrt\\/\"u".indexOf(c) < 0) {
             throw wrong("in string escape code");
@@ -164,7 +164,7 @@ final class JsonSyntax {
         }
     }
 
-    private void literal(String word) throws Malformed {
+    private void literal(String word) throws MalformedRequestException {
         for (int i = 0; i < word.length(); i++) {
             if (here() != word.charAt(i)) {
                 throw wrong("in literal " + word + " (expecting '" + word.charAt(i) + "')");
@@ -173,7 +173,7 @@ final class JsonSyntax {
         }
     }
 
-    private void number() throws Malformed {
+    private void number() throws MalformedRequestException {
         if (here() == '0') {
             at++;
         } else {
@@ -192,7 +192,7 @@ final class JsonSyntax {
         }
     }
 
-    private void digits(String where) throws Malformed {
+    private void digits(String where) throws MalformedRequestException {
         if (!isDigit(here())) {
             throw wrong(where);
         }
@@ -206,7 +206,7 @@ final class JsonSyntax {
     }
 
     /// The next byte that is no blank.
-    private byte next() throws Malformed {
+    private byte next() throws MalformedRequestException {
         at = afterBlanks(text, at, end);
         return here();
     }
@@ -217,19 +217,19 @@ final class JsonSyntax {
         return at < end ? text[at] : -1;
     }
 
-    private byte here() throws Malformed {
+    private byte here() throws MalformedRequestException {
         if (at >= end) {
-            throw new Malformed(endEarly);
+            throw new MalformedRequestException(endEarly);
         }
         return text[at];
     }
 
-    private Malformed wrong(String where) {
+    private MalformedRequestException wrong(String where) {
         return wrong(text[at], where);
     }
 
-    static Malformed wrong(byte c, String where) {
-        return new Malformed("invalid character " + quoted(c) + " " + where);
+    static MalformedRequestException wrong(byte c, String where) {
+        return new MalformedRequestException("invalid character " + quoted(c) + " " + where);
     }
 
     private static String quoted(byte c) {

@@ -37,7 +37,7 @@ final class RequestReader {
     }
 
     /// Reads the one value that a text is.
-    <M extends Message> M read(byte[] text, M empty) throws Malformed {
+    <M extends Message> M read(byte[] text, M empty) throws MalformedRequestException {
         JsonSyntax.pass(text, 0, text.length, "unexpected EOF");
         var builder = empty.newBuilderForType();
         message(new JsonCursor(text, 0), builder, 0);
@@ -46,7 +46,7 @@ final class RequestReader {
         return read;
     }
 
-    private void message(JsonCursor in, Message.Builder to, int depth) throws Malformed {
+    private void message(JsonCursor in, Message.Builder to, int depth) throws MalformedRequestException {
         switch (in.kind()) {
             case OBJECT -> {}
             case NULL -> {
@@ -56,7 +56,7 @@ final class RequestReader {
             default -> throw unfit(in.kind(), "map[string]json.RawMessage");
         }
         if (depth == MAX_DEPTH) {
-            throw new Malformed("exceeded max depth");
+            throw new MalformedRequestException("exceeded max depth");
         }
         var fields = FIELDS.computeIfAbsent(to.getDescriptorForType(), RequestReader::byName);
         in.enter();
@@ -85,11 +85,12 @@ final class RequestReader {
         return fields;
     }
 
-    private void elements(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth) throws Malformed {
+    private void elements(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth)
+            throws MalformedRequestException {
         to.clearField(field);
         if (in.kind() == Kind.STRING && field.getJavaType() == JavaType.ENUM) {
             enumValue(in, field.getEnumType());
-            throw new Malformed("invalid target \"slice\" for enum " + goName(field.getEnumType()));
+            throw new MalformedRequestException("invalid target \"slice\" for enum " + goName(field.getEnumType()));
         }
         switch (in.kind()) {
             case ARRAY -> {}
@@ -123,7 +124,7 @@ final class RequestReader {
 
     /// Null for JSON's null.
     private @Nullable Object value(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth)
-            throws Malformed {
+            throws MalformedRequestException {
         return switch (field.getType()) {
             case MESSAGE -> {
                 var nested = to.newBuilderForField(field);
@@ -147,7 +148,7 @@ final class RequestReader {
         return text == null ? null : ByteString.copyFromUtf8(text);
     }
 
-    private static @Nullable Boolean bool(JsonCursor in) throws Malformed {
+    private static @Nullable Boolean bool(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.BOOL) {
             return in.bool();
@@ -156,7 +157,7 @@ final class RequestReader {
         return null;
     }
 
-    private static @Nullable String string(JsonCursor in) throws Malformed {
+    private static @Nullable String string(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
             return in.string();
@@ -165,7 +166,7 @@ final class RequestReader {
         return null;
     }
 
-    private static @Nullable ByteString bytes(JsonCursor in) throws Malformed {
+    private static @Nullable ByteString bytes(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
             return ByteString.copyFrom(GoBase64.decode(in.string()));
@@ -191,14 +192,15 @@ final class RequestReader {
     }
 
     /// Nothing but null may stand there.
-    private static void onlyNull(JsonCursor in, Kind kind, String type) throws Malformed {
+    private static void onlyNull(JsonCursor in, Kind kind, String type) throws MalformedRequestException {
         if (kind != Kind.NULL) {
             throw unfit(kind, type);
         }
         in.skip();
     }
 
-    private static @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted) throws Malformed {
+    private static @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted)
+            throws MalformedRequestException {
         var text = numeral(in, type);
         if (text == null) {
             return null;
@@ -213,7 +215,7 @@ final class RequestReader {
     }
 
     /// Digits, for certain; null for JSON's null. In quotes may stand whatever is JSON.
-    private static @Nullable String numeral(JsonCursor in, String type) throws Malformed {
+    private static @Nullable String numeral(JsonCursor in, String type) throws MalformedRequestException {
         if (in.kind() != Kind.STRING) {
             return bareNumeral(in, type);
         }
@@ -226,7 +228,7 @@ final class RequestReader {
         return bareNumeral(new JsonCursor(quoted, 0), type);
     }
 
-    private static @Nullable String bareNumeral(JsonCursor in, String type) throws Malformed {
+    private static @Nullable String bareNumeral(JsonCursor in, String type) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.NUMBER) {
             return in.raw();
@@ -235,7 +237,7 @@ final class RequestReader {
         return null;
     }
 
-    private static Long unsigned(String text, String type) throws Malformed {
+    private static Long unsigned(String text, String type) throws MalformedRequestException {
         try {
             return Long.parseUnsignedLong(digits(text, type));
         } catch (NumberFormatException outOfRange) {
@@ -243,7 +245,7 @@ final class RequestReader {
         }
     }
 
-    private static Long integer(String text, String type, long least, long most) throws Malformed {
+    private static Long integer(String text, String type, long least, long most) throws MalformedRequestException {
         try {
             long value = Long.parseLong(digits(text, type));
             if (value >= least && value <= most) {
@@ -256,20 +258,21 @@ final class RequestReader {
     }
 
     /// An integer of few digits: a huge one costs nothing.
-    private static String digits(String text, String type) throws Malformed {
+    private static String digits(String text, String type) throws MalformedRequestException {
         if (text.length() > 20) {
             throw unfit(text.length() > 64 ? text.substring(0, 64) + "..." : text, type);
         }
         return text;
     }
 
-    private static @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type) throws Malformed {
+    private static @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type)
+            throws MalformedRequestException {
         var name = goName(type);
         if (in.kind() == Kind.STRING) {
             var wanted = in.raw();
             var value = type.findValueByName(wanted);
             if (value == null) {
-                throw new Malformed("unknown value " + JsonSyntax.quoted(wanted) + " for enum " + name);
+                throw new MalformedRequestException("unknown value " + JsonSyntax.quoted(wanted) + " for enum " + name);
             }
             return value;
         }
@@ -287,12 +290,13 @@ final class RequestReader {
         return inPackage + "." + fullName.substring(inPackage.length() + 1).replace('.', '_');
     }
 
-    private static Malformed unfit(String number, String type) {
-        return new Malformed("json: cannot unmarshal number " + number + " into Go value of type " + type);
+    private static MalformedRequestException unfit(String number, String type) {
+        return new MalformedRequestException(
+                "json: cannot unmarshal number " + number + " into Go value of type " + type);
     }
 
-    private static Malformed unfit(Kind kind, String type) {
-        return new Malformed(
+    private static MalformedRequestException unfit(Kind kind, String type) {
+        return new MalformedRequestException(
                 "json: cannot unmarshal " + kind.name().toLowerCase(Locale.ROOT) + " into Go value of type " + type);
     }
 }

@@ -2,7 +2,7 @@ package dev.cetera.http.json;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.rpc.InProcessChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -18,7 +18,7 @@ record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, D
 
     /// @param generated a method as its stubs know it
     static <Q extends Message, A extends Message> Route<Q> to(MethodDescriptor<Q, A> generated, Dialect dialect) {
-        var method = generated.toBuilder(generated.getRequestMarshaller(), LocalCalls.BYTES)
+        var method = generated.toBuilder(generated.getRequestMarshaller(), InProcessChannel.BYTES)
                 .build();
         var request = Objects.requireNonNull(
                 generated.getRequestMarshaller() instanceof PrototypeMarshaller<Q> known

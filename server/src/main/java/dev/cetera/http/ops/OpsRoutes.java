@@ -1,7 +1,7 @@
 package dev.cetera.http.ops;
 
-import dev.cetera.http.Pages;
-import dev.cetera.http.Reply;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Response;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
@@ -10,43 +10,44 @@ import java.util.function.Consumer;
 
 /// The routing tables of the operational endpoints.
 public final class OpsRoutes {
-    private static final Reply V2_UNAVAILABLE =
-            Reply.error(503, "this member does not serve the v2 API; use an etcd member of the cluster");
+    private static final Response V2_UNAVAILABLE =
+            Response.error(503, "this member does not serve the v2 API; use an etcd member of the cluster");
 
     private OpsRoutes() {}
 
     /// The routes of `--listen-metrics-urls`.
-    public static Pages metrics(Node node, Metrics metrics) {
-        return new Pages(Map.of(
-                "/health", new Health(node, metrics),
-                "/livez", Probe.alive(node),
-                "/readyz", Probe.ready(node),
+    public static HttpRouter metrics(Node node, Metrics metrics) {
+        return new HttpRouter(Map.of(
+                "/health", new HealthEndpoint(node, metrics),
+                "/livez", ProbeEndpoint.alive(node),
+                "/readyz", ProbeEndpoint.ready(node),
                 "/metrics", prometheus(metrics)));
     }
 
     /// The routes of the client port, which include those of [#metrics].
-    public static Pages client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
+    public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
         // A v2 client learns all members from any one. It fails over after a 5xx status, but not after a 404.
-        Pages.Page v2 = (_, reply) -> reply.accept(node.members().size() > 1 ? V2_UNAVAILABLE : Pages.NOT_FOUND);
+        HttpRouter.Handler v2 =
+                (_, reply) -> reply.accept(node.members().size() > 1 ? V2_UNAVAILABLE : HttpRouter.NOT_FOUND);
         return metrics(node, metrics)
                 .with(Map.of(
                         "/version",
                         VersionEndpoint.forClients(node),
                         "/debug/vars",
-                        new Vars(node),
+                        new DebugVarsEndpoint(node),
                         "/config/local/log",
-                        new LogLevelPage(logLevel),
+                        new LogLevelEndpoint(logLevel),
                         "/v2/",
                         v2));
     }
 
     /// Adds the routes of `--enable-pprof`.
-    public static Pages withPprof(Pages router) {
-        return router.with(Map.of(Profiles.ROOT, new Profiles()));
+    public static HttpRouter withPprof(HttpRouter router) {
+        return router.with(Map.of(PprofEndpoint.ROOT, new PprofEndpoint()));
     }
 
-    private static Pages.Page prometheus(Metrics metrics) {
-        return (_, reply) -> reply.accept(Reply.of(
+    private static HttpRouter.Handler prometheus(Metrics metrics) {
+        return (_, reply) -> reply.accept(Response.of(
                 200,
                 "text/plain; version=0.0.4; charset=utf-8",
                 metrics.registry().text()));

@@ -1,15 +1,15 @@
 package dev.cetera.http.ops;
 
 import dev.cetera.config.Release;
-import dev.cetera.http.Pages;
-import dev.cetera.http.Reply;
+import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
+import dev.cetera.http.Response;
 import dev.cetera.node.Node;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// `/version`: the release of this member and the version of its cluster. Thread-safe.
-public final class VersionEndpoint implements Pages.Page {
+public final class VersionEndpoint implements HttpRouter.Handler {
     /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
     private static final String PROGRAM = ",\"program\":\"cetera\"";
 
@@ -35,11 +35,11 @@ public final class VersionEndpoint implements Pages.Page {
     }
 
     @Override
-    public void serve(Request request, Consumer<Reply> reply) {
+    public void serve(Request request, Consumer<Response> reply) {
         reply.accept(
                 request.method().equals("GET")
-                        ? Reply.json("{\"etcdserver\":\"" + Release.CURRENT.version() + "\",\"etcdcluster\":\""
+                        ? Response.json("{\"etcdserver\":\"" + Release.CURRENT.version() + "\",\"etcdcluster\":\""
                                 + clusterVersion.get() + "\"" + extraFields + "}")
-                        : Reply.notAllowed("GET"));
+                        : Response.notAllowed("GET"));
     }
 }

@@ -2,18 +2,18 @@ package dev.cetera.node.apply;
 
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AlarmMember;
-import dev.cetera.apply.Applied;
+import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.MembershipRefusal;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.raft.Proposals;
+import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.snapshot.Departures;
+import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
@@ -42,11 +42,11 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// The log goes on from a snapshot of another member: it replaces all state.
         record Install(Snapshot snapshot) implements Task {}
 
-        /// A snapshot for another member waits in [Departures], or the one before it is made.
-        record Depart() implements Task {}
+        /// A snapshot for another member waits in [PendingSnapshots], or the one before it is made.
+        record CreateSnapshot() implements Task {}
 
         /// The committer has been at work, or there was more to do the last time: memory may be freed.
-        record Tidy() implements Task {}
+        record ReleaseMemory() implements Task {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -126,16 +126,16 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private static final Log LOG = Log.of("etcdserver");
 
     private final StateMachine machine;
-    private final Proposals<Outcome<? extends Message>> proposals;
+    private final PendingProposals<Outcome<? extends Message>> proposals;
     private final Effects effects;
-    private final Time time;
+    private final TimeSource time;
     private final long snapshotCount;
     private final long snapshotBytes;
     private final long commitAtBytes;
     private final long leaseExtensionNanos;
-    private final MembershipLog membershipLog;
-    private final Installation installation;
-    private final Departures departures;
+    private final MembershipLogger membershipLogger;
+    private final SnapshotInstaller snapshotInstaller;
+    private final PendingSnapshots pendingSnapshots;
     /// Raft's configuration at the last applied entry.
     private ConfState conf;
 
@@ -156,11 +156,11 @@ public final class Applier implements Loop.Work<Applier.Task> {
             StateMachine machine,
             Proposer proposer,
             Effects effects,
-            Time time,
+            TimeSource time,
             MemberConfig config,
-            MembershipLog membershipLog,
-            Installation installation,
-            Departures departures,
+            MembershipLogger membershipLogger,
+            SnapshotInstaller snapshotInstaller,
+            PendingSnapshots pendingSnapshots,
             LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
@@ -169,9 +169,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.time = time;
         this.snapshotCount = config.snapshotCount();
         this.leaseExtensionNanos = config.electionNanos();
-        this.membershipLog = membershipLog;
-        this.installation = installation;
-        this.departures = departures;
+        this.membershipLogger = membershipLogger;
+        this.snapshotInstaller = snapshotInstaller;
+        this.pendingSnapshots = pendingSnapshots;
         this.snapshotBytes = logLimits.snapshotBytes();
         this.commitAtBytes = logLimits.pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
@@ -196,8 +196,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
                     effects.demoted();
                 }
                 case Task.Install(var snapshot) -> install(snapshot);
-                case Task.Depart() -> {}
-                case Task.Tidy() -> tidy = true;
+                case Task.CreateSnapshot() -> {}
+                case Task.ReleaseMemory() -> tidy = true;
             }
         }
         makeDeparting();
@@ -220,25 +220,25 @@ public final class Applier implements Loop.Work<Applier.Task> {
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
             long took = time.nanos() - began;
-            if (SlowRequests.isSlow(took)) {
+            if (SlowRequestLogger.isSlow(took)) {
                 effects.slow();
-                SlowRequests.tellOfSlowApply(took, entry, applied);
+                SlowRequestLogger.tellOfSlowApply(took, entry, applied);
             }
-            var refusal = SlowRequests.refusal(applied);
+            var refusal = SlowRequestLogger.refusal(applied);
             if (refusal != null && began - nextRefusalNanos >= 0) {
                 nextRefusalNanos = began + REFUSALS_APART_NANOS;
-                SlowRequests.tellOfRefusedApply(took, entry, refusal);
+                SlowRequestLogger.tellOfRefusedApply(took, entry, refusal);
             }
-            if (applied instanceof Applied.Compacting compacting) {
+            if (applied instanceof ApplyResult.Compacting compacting) {
                 effects.indexCompacted(compacting.physicalHalf().revision(), took);
             }
             if (!machine.alarms().list().equals(alarmsBefore)) {
                 logAlarms(alarmsBefore, machine.alarms().list());
             }
-            if (applied instanceof Applied.Legacy
-                    || applied instanceof Applied.Configuration
-                    || applied instanceof Applied.Reconfiguration) {
-                membershipLog.changed(membersBefore, machine.members().now());
+            if (applied instanceof ApplyResult.V2Applied
+                    || applied instanceof ApplyResult.Configuration
+                    || applied instanceof ApplyResult.Reconfiguration) {
+                membershipLogger.changed(membersBefore, machine.members().now());
             }
             conclude(applied);
         }
@@ -257,19 +257,19 @@ public final class Applier implements Loop.Work<Applier.Task> {
                     "snapshot index [" + meta.index() + "] should > appliedi[" + appliedIndex + "] + 1");
         }
         effects.installing();
-        var unfinished = installation.install(snapshot, snapshotIndex);
+        var unfinished = snapshotInstaller.install(snapshot, snapshotIndex);
         snapshotIndex = meta.index();
         bytesSinceSnapshot = 0;
         appliedTerm = meta.term();
         conf = meta.conf();
         appliedIndex = meta.index();
         effects.installed(meta, unfinished);
-        Installation.finished(meta.index());
+        SnapshotInstaller.finished(meta.index());
     }
 
     /// One at a time, between two batches: whoever asked may wait, and the clients of this member should not.
     private void makeDeparting() {
-        for (var request = departures.next(); request != null; request = departures.next()) {
+        for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
             if (appliedTerm <= request.term()) {
                 var meta = new SnapshotMeta(appliedIndex, appliedTerm, conf);
                 effects.depart(new InstallSnapshot(
@@ -277,15 +277,15 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 return;
             }
             // Who asked was deposed since, and what is applied by now is not of its term.
-            departures.made();
+            pendingSnapshots.made();
             effects.notDeparted(request.to());
         }
     }
 
-    private void conclude(Applied applied) {
+    private void conclude(ApplyResult applied) {
         switch (applied) {
-            case Applied.Nothing() -> {}
-            case Applied.NewTerm(long term) -> {
+            case ApplyResult.Nothing() -> {}
+            case ApplyResult.NewTerm(long term) -> {
                 // Other empty entries of a term only show who takes them.
                 boolean begins = term != begunTerm;
                 begunTerm = term;
@@ -294,36 +294,36 @@ public final class Applier implements Loop.Work<Applier.Task> {
                     effects.newTerm(term);
                 }
             }
-            case Applied.Request(long id, var outcome, boolean overQuota) -> {
+            case ApplyResult.Request(long id, var outcome, boolean overQuota) -> {
                 if (overQuota) {
                     effects.overQuota(() -> answer(id, outcome));
                 } else {
                     answer(id, outcome);
                 }
             }
-            case Applied.Account(long id, var outcome, var request) -> {
-                AuthLog.applied(request, outcome);
+            case ApplyResult.Account(long id, var outcome, var request) -> {
+                AuthLogger.applied(request, outcome);
                 answer(id, outcome);
             }
-            case Applied.Compacting(long id, var outcome, var physicalHalf, boolean physical) -> {
-                var waiting = physical ? proposals.hold(id) : null;
-                if (waiting != null) {
-                    effects.compact(physicalHalf, () -> proposals.release(waiting, outcome));
+            case ApplyResult.Compacting(long id, var outcome, var physicalHalf, boolean physical) -> {
+                var waiter = physical ? proposals.hold(id) : null;
+                if (waiter != null) {
+                    effects.compact(physicalHalf, () -> proposals.release(waiter, outcome));
                 } else {
                     answer(id, outcome);
                     effects.compact(physicalHalf, () -> {});
                 }
             }
-            case Applied.Revoked(long id, var outcome, long lease) -> {
+            case ApplyResult.Revoked(long id, var outcome, long lease) -> {
                 answer(id, outcome);
                 effects.revoked(lease);
             }
-            case Applied.Legacy legacy -> effects.legacyApplied(legacy.id());
-            case Applied.Configuration(var change, var refusal) -> {
+            case ApplyResult.V2Applied v2Applied -> effects.legacyApplied(v2Applied.id());
+            case ApplyResult.Configuration(var change, var refusal) -> {
                 conf = conf.with(change);
                 effects.confChanged(change, refusal);
             }
-            case Applied.Reconfiguration(var change) -> {
+            case ApplyResult.Reconfiguration(var change) -> {
                 conf = conf.with(change);
                 effects.confChanged(change);
             }

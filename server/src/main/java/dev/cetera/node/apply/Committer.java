@@ -4,12 +4,12 @@ import dev.cetera.config.GoDuration;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
-import dev.cetera.node.snapshot.BackendImage;
+import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
@@ -48,7 +48,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         record Image(Message.InstallSnapshot message) implements Task {}
 
         /// A received database is needed or not.
-        record Settled(long index, ReceivedDatabases.Fate fate) implements Task {}
+        record Settled(long index, ReceivedDatabases.Disposition fate) implements Task {}
 
         /// Time to delete files beyond those that are to be kept.
         record Purge() implements Task {}
@@ -99,8 +99,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final Wal wal;
     private final MemberConfig config;
     private final long compactingNanos;
-    private final Time time;
-    private final Meters meters;
+    private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
     private final Effects effects;
     private final Runnable continueSoon;
     /// When the last attempt to make the next segment of the log failed; 0 when it went well.
@@ -121,7 +121,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// Since when there has been one to do at any time; means nothing while there is none.
     private long busySince;
 
-    /// @param compactingNanos as in [dev.cetera.node.spi.Sizes]
+    /// @param compactingNanos as in [dev.cetera.node.spi.NodeLimits]
     /// @param continueSoon    brings a [Task.Continue] after a pause that leaves the disk to others
     public Committer(
             Backend backend,
@@ -130,8 +130,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
             Wal wal,
             MemberConfig config,
             long compactingNanos,
-            Time time,
-            Meters meters,
+            TimeSource time,
+            NodeMetrics nodeMetrics,
             Effects effects,
             Runnable continueSoon) {
         this.backend = backend;
@@ -141,7 +141,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         this.config = config;
         this.compactingNanos = compactingNanos;
         this.time = time;
-        this.meters = meters;
+        this.nodeMetrics = nodeMetrics;
         this.effects = effects;
         this.continueSoon = continueSoon;
         this.restUntil = time.nanos();
@@ -163,7 +163,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 case Task.Continue() -> compactPiece();
                 case Task.Save(var snapshot) -> save(snapshot);
                 case Task.Image(var message) -> image(message);
-                case Task.Settled(long index, var fate) -> received.settled(index, fate);
+                case Task.Settled(long index, var disposition) -> received.settled(index, disposition);
                 case Task.Purge() -> purge();
             }
         }
@@ -198,7 +198,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return false;
         }
         fullAt = 0;
-        meters.backendCommitted(time.nanos() - began);
+        nodeMetrics.backendCommitted(time.nanos() - began);
         effects.committed();
         return true;
     }
@@ -237,7 +237,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         try {
             if (backend.shrink()) {
                 long took = time.nanos() - began;
-                meters.backendCommitted(took);
+                nodeMetrics.backendCommitted(took);
                 restUntil = began + took + took * REST;
             }
         } catch (IOException failed) {
@@ -286,7 +286,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         try {
             more = compact.physicalHalf().step();
-            meters.compactionPaused(time.nanos() - began);
+            nodeMetrics.compactionPaused(time.nanos() - began);
         } catch (IOException failed) {
             waitForRoom(failed);
             compactionFullAt = time.nanos();
@@ -301,7 +301,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             if (!compact.physicalHalf().isOverthrown()) {
                 MVCC_LOG.info("finished scheduled compaction at "
                         + compact.physicalHalf().revision() + " (took " + GoDuration.text(took) + ")");
-                meters.compacted(compact.physicalHalf().removed(), took);
+                nodeMetrics.compacted(compact.physicalHalf().removed(), took);
             }
             effects.committed();
             compact.whenDone().run();
@@ -343,7 +343,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             effects.notImaged(message);
             return;
         }
-        var image = new BackendImage(file, Committer::tellOfImage, effects::unreadable);
+        var image = new BackendSnapshotSource(file, Committer::tellOfImage, effects::unreadable);
         effects.imaged(new OutgoingSnapshot(message, image));
     }
 
@@ -368,7 +368,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return;
         }
         received.supersede(snapshot.meta().index());
-        meters.snapshotSaved(encodingNanos, time.nanos() - began);
+        nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - began);
         LOG.info("saved snapshot at index " + snapshot.meta().index());
         effects.snapshotted(
                 new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term()));

@@ -1,6 +1,6 @@
 package dev.cetera.node.bootstrap;
 
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
@@ -25,11 +25,11 @@ final class BackendRecovery {
 
     private final Disk disk;
     private final Path place;
-    private final Shrinking shrinking;
+    private final ShrinkPolicy shrinking;
     private final Snapshots snapshots;
 
     /// @param place of the member's backend
-    BackendRecovery(Disk disk, Path place, Shrinking shrinking, Snapshots snapshots) {
+    BackendRecovery(Disk disk, Path place, ShrinkPolicy shrinking, Snapshots snapshots) {
         this.disk = disk;
         this.place = place;
         this.shrinking = shrinking;

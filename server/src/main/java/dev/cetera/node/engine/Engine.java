@@ -6,56 +6,56 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.auth.Hashing;
-import dev.cetera.auth.Identity;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
-import dev.cetera.loop.Time;
-import dev.cetera.mvcc.Feed;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
-import dev.cetera.node.apply.Installation;
-import dev.cetera.node.apply.MembershipLog;
-import dev.cetera.node.apply.Removal;
-import dev.cetera.node.bootstrap.Boot;
-import dev.cetera.node.raft.Arrivals;
-import dev.cetera.node.raft.HeadStart;
-import dev.cetera.node.raft.LeaderLoss;
+import dev.cetera.node.apply.MembershipLogger;
+import dev.cetera.node.apply.RemovalHandler;
+import dev.cetera.node.apply.SnapshotInstaller;
+import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.raft.DiskStallStepDown;
+import dev.cetera.node.raft.InboundMessageFilter;
+import dev.cetera.node.raft.InitialTickAdvance;
 import dev.cetera.node.raft.LeaderTransfers;
+import dev.cetera.node.raft.LinearizableReads;
+import dev.cetera.node.raft.NoLeaderNotifier;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.raft.RaftLog;
+import dev.cetera.node.raft.RaftLogger;
 import dev.cetera.node.raft.RaftLoop;
-import dev.cetera.node.raft.Reads;
-import dev.cetera.node.raft.Reconfigured;
-import dev.cetera.node.raft.Relief;
-import dev.cetera.node.raft.RequestIds;
-import dev.cetera.node.raft.Timeouts;
+import dev.cetera.node.raft.RequestIdGenerator;
+import dev.cetera.node.raft.TimeoutClassifier;
 import dev.cetera.node.raft.WalWriter;
-import dev.cetera.node.snapshot.Departures;
 import dev.cetera.node.snapshot.LogRetention;
+import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.node.spi.Link;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Meters;
-import dev.cetera.node.spi.Peers;
-import dev.cetera.node.spi.Surroundings;
-import dev.cetera.node.task.Duties;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.node.task.BackgroundTasks;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.RaftConfig;
-import dev.cetera.raft.Recovered;
+import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
-import dev.cetera.token.Tokens;
+import dev.cetera.token.TokenProvider;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.util.List;
@@ -64,11 +64,11 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /// A member without threads: the four loops, wired. Whoever owns it starts the loops and the clock
-/// ([dev.cetera.node.runtime.Member]), or turns them one by one in an order of its own (the simulator). Time passes by
-/// [#tick] and its sisters.
+/// ([dev.cetera.node.runtime.MemberRuntime]), or turns them one by one in an order of its own (the simulator). Time
+/// passes by [#tick] and its sisters.
 ///
 /// Shared: proposals, reads and messages may come from any thread; each loop keeps to one.
-public final class Engine implements Inbound {
+public final class Engine implements RaftReceiver {
     /// Of what a leader has appended and a quorum has not: a leader cut off from the others fills its memory
     /// no further until it steps down.
     private static final long MAX_UNCOMMITTED_BYTES =
@@ -89,29 +89,29 @@ public final class Engine implements Inbound {
     private static final Log LOG = Log.of("etcdserver");
 
     private final MemberConfig config;
-    private final Time time;
-    private final Link link;
+    private final TimeSource time;
+    private final RaftTransport transport;
     private final long memberId;
     private final long clusterId;
     private final StateMachine machine;
-    private final Peers peers;
-    private final Tokens tokens;
-    private final Hashing hashing;
+    private final PeerClient peerClient;
+    private final TokenProvider tokenProvider;
+    private final PasswordHasher passwordHasher;
     private final Wal wal;
-    private final RequestIds ids;
+    private final RequestIdGenerator ids;
     private final long mostPendingBytes;
 
-    private final Arrivals arrivals;
-    private final Reads reads;
+    private final InboundMessageFilter inboundFilter;
+    private final LinearizableReads reads;
     private final Proposer proposer;
-    private final Timeouts timeouts;
+    private final TimeoutClassifier timeoutClassifier;
     private final LeaderTransfers transfers;
-    private final Duties duties;
-    private final Removal removal;
-    private final Departures departures = new Departures();
+    private final BackgroundTasks backgroundTasks;
+    private final RemovalHandler removalHandler;
+    private final PendingSnapshots pendingSnapshots = new PendingSnapshots();
     private final ReceivedDatabases received;
-    private final HeadStart headStart;
-    private final Relief relief;
+    private final InitialTickAdvance initialTickAdvance;
+    private final DiskStallStepDown diskStallStepDown;
 
     private final RaftLoop raft;
     private final Applier applier;
@@ -126,7 +126,7 @@ public final class Engine implements Inbound {
     private final AtomicBoolean failed = new AtomicBoolean();
 
     private final Consumer<Throwable> fatal;
-    private final Meters meters;
+    private final NodeMetrics nodeMetrics;
     private volatile boolean stopping;
 
     /// The loops, in the order of a request's way through them.
@@ -138,120 +138,134 @@ public final class Engine implements Inbound {
     }
 
     /// Opens the data directory. Nothing moves yet.
-    public static Engine open(Disk disk, MemberConfig config, Feed watchers, Surroundings surroundings)
+    public static Engine open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
             throws IOException {
-        var booted = Boot.open(disk, config, watchers, surroundings);
+        var result = Bootstrap.open(disk, config, watchers, environment);
         Engine engine = null;
         try {
-            engine = new Engine(config, booted, surroundings);
+            engine = new Engine(config, result, environment);
             return engine;
         } finally {
             if (engine == null) {
-                booted.close();
+                result.close();
             }
         }
     }
 
-    private Engine(MemberConfig config, Boot.Booted booted, Surroundings around) {
+    private Engine(MemberConfig config, Bootstrap.Result result, NodeEnvironment around) {
         this.config = config;
         this.time = around.time();
-        this.link = around.link();
-        this.meters = around.meters();
+        this.transport = around.link();
+        this.nodeMetrics = around.meters();
         this.fatal = around.fatal();
-        this.memberId = booted.memberId();
-        this.clusterId = booted.clusterId();
-        this.machine = booted.machine();
-        this.peers = around.peers();
-        this.tokens = around.tokens();
-        this.hashing = around.hashing();
-        this.wal = booted.wal();
-        this.ids = new RequestIds(memberId, time.unixNanos() / 1_000_000);
+        this.memberId = result.memberId();
+        this.clusterId = result.clusterId();
+        this.machine = result.machine();
+        this.peerClient = around.peers();
+        this.tokenProvider = around.tokens();
+        this.passwordHasher = around.hashing();
+        this.wal = result.wal();
+        this.ids = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
         this.loops = new Loops(this::fail);
         var members = machine.members();
         this.mostPendingBytes = around.logLimits().pendingBytes();
-        this.arrivals = new Arrivals(
+        this.inboundFilter = new InboundMessageFilter(
                 memberId,
                 members::now,
                 around.sizes().arrivingBytes(),
                 around.logLimits().unwrittenBytes(),
                 MAX_UNAPPLIED_BYTES,
                 this::backendIsBehind);
-        this.reads = new Reads(around.reading(), meters);
+        this.reads = new LinearizableReads(around.reading(), nodeMetrics);
         this.proposer = new Proposer(config, memberId, time, ids, machine, loops::raft, this::isBehind);
-        this.timeouts = new Timeouts(memberId, link, members::now, this::status, config.electionNanos());
+        this.timeoutClassifier =
+                new TimeoutClassifier(memberId, transport, members::now, this::status, config.electionNanos());
         this.transfers = new LeaderTransfers(time, config.requestTimeoutNanos());
-        this.duties = new Duties(config, memberId, clusterId, machine, this::status, proposer, this::linearize, around);
-        this.removal = new Removal(around.removed());
-        this.received = new ReceivedDatabases(booted.disk(), booted.snapshots(), this::restore, time, meters);
-        this.headStart = new HeadStart(memberId, config, time.nanos());
-        this.raft = raft(booted.recovered(), around);
-        this.applier = applier(booted, around.logLimits());
-        var snapshot = booted.recovered().snapshot();
-        var afterWal = new AfterWal(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
-        var walWriter = new WalWriter(wal, booted.snapshots(), afterWal.newestSnapshot(), afterWal, link, time, meters);
-        var committer = committer(booted, around, afterWal);
-        this.relief = new Relief(
+        this.backgroundTasks = new BackgroundTasks(
+                config, memberId, clusterId, machine, this::status, proposer, this::linearize, around);
+        this.removalHandler = new RemovalHandler(around.removed());
+        this.received = new ReceivedDatabases(result.disk(), result.snapshots(), this::restore, time, nodeMetrics);
+        this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
+        this.raft = raft(result.recovered(), around);
+        this.applier = applier(result, around.logLimits());
+        var snapshot = result.recovered().snapshot();
+        var walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
+        var walWriter = new WalWriter(
+                wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
+        var committer = committer(result, around, walEffects);
+        this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
                 this::backendIsBehind,
                 committer::waitsForRoom,
                 machine.backend()::committedIndex,
-                () -> loops.raft(new RaftLoop.Input.StepAside()),
+                () -> loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
         loops.connect(raft, walWriter, applier, committer);
-        begin(booted);
+        begin(result);
     }
 
-    private RaftLoop raft(Recovered recovered, Surroundings around) {
+    private RaftLoop raft(RecoveredState recovered, NodeEnvironment around) {
         var raftConfig = RaftConfig.defaults(memberId, around.seed())
                 .withTicks(config.electionTicks(), 1)
                 .withPreVote(config.clustering().preVote())
                 .withLimits(around.logLimits().appendBytes(), around.sizes().inflightAppends(), MAX_UNCOMMITTED_BYTES);
         return new RaftLoop(
                 new Raft(raftConfig, recovered),
-                new AfterRaft(loops, link, time, proposer, timeouts, transfers, departures, meters),
-                arrivals,
+                new RaftEffects(
+                        loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
+                inboundFilter,
                 reads,
-                new LogRetention(around.logLimits(), departures, time),
+                new LogRetention(around.logLimits(), pendingSnapshots, time),
                 ids,
                 time,
                 config,
-                meters);
+                nodeMetrics);
     }
 
-    private Applier applier(Boot.Booted booted, LogLimits logLimits) {
-        var membershipLog = new MembershipLog(clusterId);
+    private Applier applier(Bootstrap.Result result, LogLimits logLimits) {
+        var membershipLogger = new MembershipLogger(clusterId);
         return new Applier(
                 machine,
                 proposer,
-                new AfterApply(
-                        loops, link, time, memberId, machine, this::status, reads, proposer, duties, removal, meters),
+                new ApplyEffects(
+                        loops,
+                        transport,
+                        time,
+                        memberId,
+                        machine,
+                        this::status,
+                        reads,
+                        proposer,
+                        backgroundTasks,
+                        removalHandler,
+                        nodeMetrics),
                 time,
                 config,
-                membershipLog,
-                new Installation(booted.disk(), booted.snapshots(), machine, membershipLog),
-                departures,
+                membershipLogger,
+                new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
+                pendingSnapshots,
                 logLimits,
-                booted.recovered().snapshot());
+                result.recovered().snapshot());
     }
 
-    private Committer committer(Boot.Booted booted, Surroundings around, AfterWal afterWal) {
+    private Committer committer(Bootstrap.Result result, NodeEnvironment around, WalEffects walEffects) {
         return new Committer(
                 machine.backend(),
-                booted.snapshots(),
+                result.snapshots(),
                 received,
                 wal,
                 config,
                 around.sizes().compactingNanos(),
                 time,
-                meters,
-                new AfterCommit(loops, link, departures, afterWal::newestSnapshot, this::fail),
+                nodeMetrics,
+                new CommitEffects(loops, transport, pendingSnapshots, walEffects::newestSnapshot, this::fail),
                 around.continueSoon());
     }
 
-    private void begin(Boot.Booted booted) {
-        raft.describe(booted.recovered());
+    private void begin(Bootstrap.Result result) {
+        raft.describe(result.recovered());
         var now = machine.members().now();
-        new MembershipLog(clusterId).loaded(now);
+        new MembershipLogger(clusterId).loaded(now);
         var version = now.version();
         if (config.maxRequestBytes() > Wal.MAX_ENTRY_BYTES) {
             LOG.warning("MaxRequestBytes " + config.maxRequestBytes() + " exceeds maximum recommended size "
@@ -263,20 +277,20 @@ public final class Engine implements Inbound {
             LOG.warning("backend quota " + config.quotaBytes() + " exceeds maximum recommended quota "
                     + RECOMMENDED_QUOTA_BYTES);
         }
-        LOG.info("starting server... [version: " + Boot.RELEASE.text() + ", cluster version: "
+        LOG.info("starting server... [version: " + Bootstrap.RELEASE.text() + ", cluster version: "
                 + (version == null ? "to_be_decided" : version.shortText()) + "]");
-        var unfinished = booted.unfinished();
+        var unfinished = result.unfinished();
         if (unfinished != null) {
             loops.bolt(new Committer.Task.Compact(unfinished, () -> {}));
         }
         reads.applied(applier.appliedIndex());
-        duties.applied(applier.appliedIndex());
-        link.members(now);
-        link.remotes(booted.remotes().stream()
+        backgroundTasks.applied(applier.appliedIndex());
+        transport.members(now);
+        transport.remotes(result.remotes().stream()
                 .filter(other -> other.id() != memberId)
                 .toList());
         if (now.isRemoved(memberId)) {
-            removal.applied(time.nanos());
+            removalHandler.applied(time.nanos());
         }
     }
 
@@ -284,15 +298,15 @@ public final class Engine implements Inbound {
         return config;
     }
 
-    public Link link() {
-        return link;
+    public RaftTransport link() {
+        return transport;
     }
 
-    public Meters meters() {
-        return meters;
+    public NodeMetrics meters() {
+        return nodeMetrics;
     }
 
-    public Time time() {
+    public TimeSource time() {
         return time;
     }
 
@@ -330,16 +344,16 @@ public final class Engine implements Inbound {
         return machine;
     }
 
-    public Peers peers() {
-        return peers;
+    public PeerClient peers() {
+        return peerClient;
     }
 
-    public Tokens tokens() {
-        return tokens;
+    public TokenProvider tokens() {
+        return tokenProvider;
     }
 
-    public Hashing hashing() {
-        return hashing;
+    public PasswordHasher hashing() {
+        return passwordHasher;
     }
 
     public Status status() {
@@ -369,8 +383,8 @@ public final class Engine implements Inbound {
         return machine.backend().pendingBytes() > mostPendingBytes;
     }
 
-    public LeaderLoss leaderLoss() {
-        return duties.leaderLoss();
+    public NoLeaderNotifier leaderLoss() {
+        return backgroundTasks.leaderLoss();
     }
 
     public int proposalsWaiting() {
@@ -378,21 +392,21 @@ public final class Engine implements Inbound {
     }
 
     /// Whoever asks for it while there is something to do gets numbers of different moments.
-    public Outstanding outstanding() {
+    public InFlightCounts outstanding() {
         var requests = proposer.requests();
         var changes = proposer.changes();
         var backend = machine.backend();
-        return new Outstanding(
+        return new InFlightCounts(
                 requests.size(),
                 changes.size(),
                 requests.bytes() + changes.bytes(),
                 reads.waiting(),
-                arrivals.messages(),
-                arrivals.messageBytes(),
-                arrivals.unwrittenBytes(),
-                arrivals.unappliedBytes(),
+                inboundFilter.messages(),
+                inboundFilter.messageBytes(),
+                inboundFilter.unwrittenBytes(),
+                inboundFilter.unappliedBytes(),
                 raft.uncommittedBytes(),
-                departures.unsettled(),
+                pendingSnapshots.unsettled(),
                 backend.transactions(),
                 backend.pendingBytes(),
                 backend.shownChanges(),
@@ -408,35 +422,35 @@ public final class Engine implements Inbound {
 
     /// Proposes a request; it is answered when it is applied here, refused, or given up. Without a leader it
     /// waits for one.
-    public void propose(InternalRaftRequest.Builder request, Answer<Outcome<? extends Message>> answer) {
-        proposer.propose(request, answer);
+    public void propose(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+        proposer.propose(request, callback);
     }
 
     /// As above, on somebody's account instead of this member's own.
     public void propose(
-            InternalRaftRequest.Builder request, Identity identity, Answer<Outcome<? extends Message>> answer) {
-        proposer.propose(request, identity, answer);
+            InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<? extends Message>> callback) {
+        proposer.propose(request, authInfo, callback);
     }
 
     /// Proposes a change of the membership; it is answered when it is applied here, refused, or given up.
     /// Whether it is a wise one is the caller's to know.
     ///
     /// @param change by its request id
-    public void reconfigure(LongFunction<ConfChange> change, Answer<Reconfigured> answer) {
-        proposer.reconfigure(change, answer);
+    public void reconfigure(LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
+        proposer.reconfigure(change, callback);
     }
 
     /// Hands leadership over to another voter.
     ///
-    /// @param answer `target` once that is known to lead; refused where this member doesn't lead, or when it
+    /// @param callback `target` once that is known to lead; refused where this member doesn't lead, or when it
     ///               takes longer than a request may
-    public void transferLeader(long target, Answer<Long> answer) {
+    public void transferLeader(long target, Callback<Long> callback) {
         var now = status();
         if (now.role() != Role.LEADER) {
-            answer.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
+            callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
         } else if (target == memberId) {
-            answer.done(target);
-        } else if (transfers.begin(memberId, target, answer)) {
+            callback.done(target);
+        } else if (transfers.begin(memberId, target, callback)) {
             loops.raft(new RaftLoop.Input.Transfer(target));
         }
     }
@@ -447,14 +461,14 @@ public final class Engine implements Inbound {
     }
 
     /// Answers with an applied index once everything acknowledged before this call can be read here; on the
-    /// caller's thread where that is known at once, else where [Surroundings#reading] runs it.
-    public void linearize(Answer<Long> answer) {
+    /// caller's thread where that is known at once, else where [NodeEnvironment#reading] runs it.
+    public void linearize(Callback<Long> callback) {
         if (stopping) {
-            answer.refused(Refusal.STOPPED);
+            callback.refused(Refusal.STOPPED);
         } else if (raft.leadsAlone()) {
             // Nobody else can commit anything, and whatever was acknowledged was applied first.
-            answer.done(applier.appliedIndex());
-        } else if (reads.await(answer, time.nanos() + config.requestTimeoutNanos())) {
+            callback.done(applier.appliedIndex());
+        } else if (reads.await(callback, time.nanos() + config.requestTimeoutNanos())) {
             loops.raft(new RaftLoop.Input.ReadRound());
         }
     }
@@ -466,53 +480,54 @@ public final class Engine implements Inbound {
 
     /// Starts the countdown of a lease again, here or with the leader.
     ///
-    /// @param answer the seconds until it ends; 0 for a lease that there is not
-    public void renew(long lease, Answer<Long> answer) {
-        duties.leaseKeeper().renew(lease, answer);
+    /// @param callback the seconds until it ends; 0 for a lease that there is not
+    public void renew(long lease, Callback<Long> callback) {
+        backgroundTasks.leaseKeeper().renew(lease, callback);
     }
 
     /// What is left of a lease, by the leader's clock; TTL -1 for a lease that there is not.
-    public void timeToLive(LeaseTimeToLiveRequest request, Answer<LeaseTimeToLiveResponse> answer) {
-        duties.leaseKeeper().timeToLive(request, answer);
+    public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        backgroundTasks.leaseKeeper().timeToLive(request, callback);
     }
 
     // ---- what other members ask, from any thread ----
 
-    /// See [dev.cetera.node.Inquiries#caughtUp].
-    public void caughtUp(Answer<Long> answer) {
-        duties.catchingUp().await(status().commit(), time.nanos(), answer);
+    /// See [dev.cetera.node.PeerRequestHandler#caughtUp].
+    public void caughtUp(Callback<Long> callback) {
+        backgroundTasks.catchingUp().await(status().commit(), time.nanos(), callback);
     }
 
     /// Answers once an entry is applied here that a client's token names.
     ///
-    /// @param answer refused with `TIMED_OUT` when that takes longer than a second
-    public void whenApplied(long index, Answer<Long> answer) {
-        duties.tokens().await(index, time.nanos(), answer);
+    /// @param callback refused with `TIMED_OUT` when that takes longer than a second
+    public void whenApplied(long index, Callback<Long> callback) {
+        backgroundTasks.tokens().await(index, time.nanos(), callback);
     }
 
-    /// See [dev.cetera.node.Inquiries#renewAsPrimary].
-    public void renewAsPrimary(long lease, Answer<Long> answer) {
-        duties.keepAlives().renew(lease, new Answer<>() {
+    /// See [dev.cetera.node.PeerRequestHandler#renewAsPrimary].
+    public void renewAsPrimary(long lease, Callback<Long> callback) {
+        backgroundTasks.keepAlives().renew(lease, new Callback<>() {
             @Override
             public void done(Long ttlSeconds) {
-                answer.done(ttlSeconds);
+                callback.done(ttlSeconds);
             }
 
             @Override
             public void refused(Refusal why) {
                 if (why == Refusal.NOT_LEADER) {
                     // Who has just come to lead counts leases down when it has applied all that was committed.
-                    caughtUp(Answer.onTheWayTo(answer, _ -> duties.keepAlives().renew(lease, answer)));
+                    caughtUp(Callback.onTheWayTo(
+                            callback, _ -> backgroundTasks.keepAlives().renew(lease, callback)));
                 } else {
-                    answer.refused(why);
+                    callback.refused(why);
                 }
             }
         });
     }
 
-    /// See [dev.cetera.node.Inquiries#timeToLiveHere].
+    /// See [dev.cetera.node.PeerRequestHandler#timeToLiveHere].
     public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
-        return duties.leaseKeeper().timeToLiveHere(request);
+        return backgroundTasks.leaseKeeper().timeToLiveHere(request);
     }
 
     // ---- what the link delivers, from any thread ----
@@ -520,7 +535,7 @@ public final class Engine implements Inbound {
     @Override
     public boolean receive(dev.cetera.raft.Message message) {
         // A snapshot comes with its database or not at all.
-        if (stopping || message instanceof InstallSnapshot || !arrivals.admit(message)) {
+        if (stopping || message instanceof InstallSnapshot || !inboundFilter.admit(message)) {
             return false;
         }
         loops.raft(new RaftLoop.Input.Received(message));
@@ -534,17 +549,17 @@ public final class Engine implements Inbound {
 
     @Override
     public void snapshotDelivered(long member, boolean arrived) {
-        departures.ended(arrived, time.nanos());
+        pendingSnapshots.ended(arrived, time.nanos());
         loops.raft(new RaftLoop.Input.SnapshotDelivered(member, arrived));
     }
 
     @Override
-    public SnapshotInlet receiveSnapshot(InstallSnapshot message) throws IOException {
-        if (stopping || !arrivals.admit(message)) {
+    public SnapshotSink receiveSnapshot(InstallSnapshot message) throws IOException {
+        if (stopping || !inboundFilter.admit(message)) {
             throw new IOException("the snapshot is not for this member, or it has no time for it");
         }
         // From here on there may be only a few of them.
-        arrivals.release(message);
+        inboundFilter.release(message);
         return received.open(message);
     }
 
@@ -555,7 +570,7 @@ public final class Engine implements Inbound {
 
     @Override
     public void removed() {
-        removal.learned();
+        removalHandler.learned();
     }
 
     // ---- the clock ----
@@ -566,12 +581,12 @@ public final class Engine implements Inbound {
         long now = time.nanos();
         loops().forEach(Loop::endLateRound);
         if (tickWaits.compareAndSet(false, true)) {
-            loops.raft(new RaftLoop.Input.Tick(headStart.isOpen() ? firstTicks(now) : 1, this::ticked));
+            loops.raft(new RaftLoop.Input.Tick(initialTickAdvance.isOpen() ? firstTicks(now) : 1, this::ticked));
         } else if (tickMissed.compareAndSet(false, true)) {
-            RaftLog.tickMissed();
+            RaftLogger.tickMissed();
         }
-        removal.check(now, status().role() == Role.LEADER);
-        duties.tick(now);
+        removalHandler.check(now, status().role() == Role.LEADER);
+        backgroundTasks.tick(now);
     }
 
     private int firstTicks(long now) {
@@ -579,9 +594,9 @@ public final class Engine implements Inbound {
                 .filter(member -> member.id() != memberId)
                 .toList();
         long active = others.stream()
-                .filter(member -> link.activeSince(member.id()).isPresent())
+                .filter(member -> transport.activeSince(member.id()).isPresent())
                 .count();
-        return headStart.ticks(now, others.size(), active);
+        return initialTickAdvance.ticks(now, others.size(), active);
     }
 
     private void ticked() {
@@ -608,13 +623,13 @@ public final class Engine implements Inbound {
     /// cluster does not know yet about this member.
     public void sweep() {
         long now = time.nanos();
-        proposer.expire(now, timeouts::why, meters::proposalFailed);
+        proposer.expire(now, timeoutClassifier::why, nodeMetrics::proposalFailed);
         reads.expire(now);
         transfers.expire(now);
-        tokens.sweep();
+        tokenProvider.sweep();
         // Before anything is proposed: leadership is only handed on when the others have all of the log.
-        relief.check(now);
-        duties.sweep(now);
+        diskStallStepDown.check(now);
+        backgroundTasks.sweep(now);
     }
 
     // ---- the end ----
@@ -638,7 +653,7 @@ public final class Engine implements Inbound {
         stopping = true;
         proposer.close();
         reads.close();
-        duties.close();
+        backgroundTasks.close();
         transfers.close();
     }
 

@@ -6,13 +6,13 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.apply.Alarms;
-import dev.cetera.lease.Leases;
+import dev.cetera.lease.Lessor;
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.spi.NodeMetrics;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,11 +35,11 @@ public final class LeaseExpiry {
 
     private static final Log LOG = Log.of("etcdserver");
 
-    private final Leases leases;
+    private final Lessor lessor;
     private final Alarms alarms;
     private final Proposer proposer;
-    private final Time time;
-    private final Meters meters;
+    private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
     private final AtomicLong nextFailureNanos;
 
     /// Ended leases whose revocation is on its way.
@@ -48,12 +48,12 @@ public final class LeaseExpiry {
     /// In which this member counts down; 0 when it does not.
     private volatile long term;
 
-    public LeaseExpiry(Leases leases, Alarms alarms, Proposer proposer, Time time, Meters meters) {
-        this.leases = leases;
+    public LeaseExpiry(Lessor lessor, Alarms alarms, Proposer proposer, TimeSource time, NodeMetrics nodeMetrics) {
+        this.lessor = lessor;
         this.alarms = alarms;
         this.proposer = proposer;
         this.time = time;
-        this.meters = meters;
+        this.nodeMetrics = nodeMetrics;
         this.nextFailureNanos = new AtomicLong(time.nanos());
     }
 
@@ -74,8 +74,8 @@ public final class LeaseExpiry {
             return;
         }
         // Those on their way are named again, and come first but for leases that were held.
-        int most = Math.min(Leases.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
-        for (long lease : leases.endAt(nowNanos, most)) {
+        int most = Math.min(Lessor.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
+        for (long lease : lessor.endAt(nowNanos, most)) {
             if (revoking.size() < MAX_REVOKING && revoking.add(lease)) {
                 revoke(lease, current);
             }
@@ -85,7 +85,7 @@ public final class LeaseExpiry {
     private void revoke(long lease, long inTerm) {
         var request = InternalRaftRequest.newBuilder()
                 .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease));
-        proposer.propose(request, inTerm, new Answer<>() {
+        proposer.propose(request, inTerm, new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 if (outcome instanceof Outcome.Refused<? extends Message>(var why) && why != Refusal.LEASE_NOT_FOUND) {
@@ -94,7 +94,7 @@ public final class LeaseExpiry {
                     return;
                 }
                 revoking.remove(lease);
-                meters.leaseExpired();
+                nodeMetrics.leaseExpired();
             }
 
             @Override

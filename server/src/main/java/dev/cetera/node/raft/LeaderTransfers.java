@@ -4,8 +4,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.config.GoDuration;
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
-import dev.cetera.node.Answer;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
 import dev.cetera.raft.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,30 +17,30 @@ import java.util.function.Predicate;
 public final class LeaderTransfers {
     private static final Log LOG = Log.of("etcdserver");
 
-    private record Waiting(long from, long target, Answer<Long> answer, long startedNanos, long deadlineNanos) {}
+    private record Waiter(long from, long target, Callback<Long> answer, long startedNanos, long deadlineNanos) {}
 
-    private final Time time;
+    private final TimeSource time;
     private final long timeoutNanos;
-    private List<Waiting> waiting = new ArrayList<>();
+    private List<Waiter> waiting = new ArrayList<>();
     private boolean closed;
 
-    public LeaderTransfers(Time time, long timeoutNanos) {
+    public LeaderTransfers(TimeSource time, long timeoutNanos) {
         this.time = time;
         this.timeoutNanos = timeoutNanos;
     }
 
     /// False when it was refused, because the member stops.
-    public boolean begin(long from, long target, Answer<Long> answer) {
+    public boolean begin(long from, long target, Callback<Long> callback) {
         long now = time.nanos();
         synchronized (this) {
             if (!closed) {
-                waiting.add(new Waiting(from, target, answer, now, now + timeoutNanos));
+                waiting.add(new Waiter(from, target, callback, now, now + timeoutNanos));
                 LOG.info(MemberId.text(from) + " starts leadership transfer from " + MemberId.text(from) + " to "
                         + MemberId.text(target));
                 return true;
             }
         }
-        answer.refused(Refusal.STOPPED);
+        callback.refused(Refusal.STOPPED);
         return false;
     }
 
@@ -67,7 +67,7 @@ public final class LeaderTransfers {
         take(_ -> true).forEach(one -> one.answer.refused(Refusal.STOPPED));
     }
 
-    private synchronized List<Waiting> take(Predicate<Waiting> which) {
+    private synchronized List<Waiter> take(Predicate<Waiter> which) {
         var taken = waiting.stream().filter(which).toList();
         waiting = new ArrayList<>(waiting.stream().filter(which.negate()).toList());
         return taken;

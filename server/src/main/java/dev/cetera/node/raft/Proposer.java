@@ -9,10 +9,10 @@ import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.apply.Quota;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.auth.Identity;
-import dev.cetera.loop.Time;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
@@ -28,21 +28,21 @@ import java.util.function.LongFunction;
 public final class Proposer {
     private final MemberConfig config;
     private final long memberId;
-    private final Time time;
-    private final RequestIds ids;
+    private final TimeSource time;
+    private final RequestIdGenerator ids;
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
     private final BooleanSupplier isBehind;
-    private final Proposals<Outcome<? extends Message>> requests = new Proposals<>();
-    private final Proposals<Reconfigured> changes = new Proposals<>();
+    private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
+    private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
     /// @param raft     takes the proposals
     /// @param isBehind whether so much is still to be done here that new requests would fill the memory
     public Proposer(
             MemberConfig config,
             long memberId,
-            Time time,
-            RequestIds ids,
+            TimeSource time,
+            RequestIdGenerator ids,
             StateMachine machine,
             Consumer<RaftLoop.Input> raft,
             BooleanSupplier isBehind) {
@@ -56,78 +56,79 @@ public final class Proposer {
     }
 
     /// Who waits for a request.
-    public Proposals<Outcome<? extends Message>> requests() {
+    public PendingProposals<Outcome<? extends Message>> requests() {
         return requests;
     }
 
     /// Who waits for a change of the membership.
-    public Proposals<Reconfigured> changes() {
+    public PendingProposals<ConfChangeResult> changes() {
         return changes;
     }
 
     /// Proposes a request of this member itself; it is answered when it is applied here, refused, or given up.
-    public void propose(InternalRaftRequest.Builder request, Answer<Outcome<? extends Message>> answer) {
-        propose(request, 0, answer);
+    public void propose(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+        propose(request, 0, callback);
     }
 
     /// As above.
     ///
     /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
-    public void propose(InternalRaftRequest.Builder request, long inTerm, Answer<Outcome<? extends Message>> answer) {
-        propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, answer);
+    public void propose(
+            InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
+        propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, callback);
     }
 
     /// As above, on somebody's account.
     public void propose(
-            InternalRaftRequest.Builder request, Identity identity, Answer<Outcome<? extends Message>> answer) {
-        propose(request, identity, 0, answer);
+            InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<? extends Message>> callback) {
+        propose(request, authInfo, 0, callback);
     }
 
     private void propose(
             InternalRaftRequest.Builder request,
-            Identity identity,
+            AuthInfo authInfo,
             long inTerm,
-            Answer<Outcome<? extends Message>> answer) {
+            Callback<Outcome<? extends Message>> callback) {
         var incapable = new Capabilities(machine.members().now().version()).refuses(request);
         if (incapable != null) {
-            answer.refused(incapable);
+            callback.refused(incapable);
             return;
         }
         long id = ids.next();
         var complete = request.setHeader(RequestHeader.newBuilder()
                         .setID(id)
-                        .setUsername(identity.user())
-                        .setAuthRevision(identity.revision()))
+                        .setUsername(authInfo.user())
+                        .setAuthRevision(authInfo.revision()))
                 .build();
         if (!machine.quota().admits(complete)) {
-            raiseNoSpace(() -> answer.refused(Refusal.NO_SPACE));
+            raiseNoSpace(() -> callback.refused(Refusal.NO_SPACE));
             return;
         }
         if (Quota.hidesPuts(complete) && machine.alarms().raised(AlarmType.NOSPACE)) {
-            answer.refused(Refusal.NO_SPACE);
+            callback.refused(Refusal.NO_SPACE);
             return;
         }
         if (isBehind.getAsBoolean()) {
-            answer.refused(Refusal.TOO_MANY_REQUESTS);
+            callback.refused(Refusal.TOO_MANY_REQUESTS);
             return;
         }
         if (complete.getSerializedSize() > Math.min(config.maxRequestBytes(), Wal.MAX_ENTRY_BYTES)) {
-            answer.refused(Refusal.REQUEST_TOO_LARGE);
+            callback.refused(Refusal.REQUEST_TOO_LARGE);
             return;
         }
         var data = complete.toByteArray();
-        var waiting = waiting(answer, data.length);
-        var refusal = requests.register(id, waiting);
+        var waiter = waiting(callback, data.length);
+        var refusal = requests.register(id, waiter);
         if (refusal != null) {
-            answer.refused(refusal);
+            callback.refused(refusal);
             return;
         }
-        raft.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiting.deadlineNanos()));
+        raft.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
     }
 
-    private <T> Proposals.Waiting<T> waiting(Answer<T> answer, int bytes) {
+    private <T> PendingProposals.Waiter<T> waiting(Callback<T> callback, int bytes) {
         long now = time.nanos();
-        return new Proposals.Waiting<>(answer, bytes, now, now + config.requestTimeoutNanos());
+        return new PendingProposals.Waiter<>(callback, bytes, now, now + config.requestTimeoutNanos());
     }
 
     /// Proposes a request of the v2 API, which nobody waits for.
@@ -143,16 +144,16 @@ public final class Proposer {
     /// Proposes a change of the membership; it is answered when it is applied here, refused, or given up.
     ///
     /// @param change by its request id
-    public void reconfigure(LongFunction<ConfChange> change, Answer<Reconfigured> answer) {
+    public void reconfigure(LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
         long id = ids.next();
         var proposed = change.apply(id);
-        var waiting = waiting(answer, proposed.context().length);
-        var refusal = changes.register(id, waiting);
+        var waiter = waiting(callback, proposed.context().length);
+        var refusal = changes.register(id, waiter);
         if (refusal != null) {
-            answer.refused(refusal);
+            callback.refused(refusal);
             return;
         }
-        raft.accept(new RaftLoop.Input.ProposeConfChange(proposed, waiting.deadlineNanos()));
+        raft.accept(new RaftLoop.Input.ProposeConfChange(proposed, waiter.deadlineNanos()));
     }
 
     /// It will never be applied on account of this member.
@@ -192,7 +193,7 @@ public final class Proposer {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.NOSPACE)
                 .setMemberID(memberId);
-        propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Answer<>() {
+        propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 then.run();

@@ -3,21 +3,21 @@ package dev.cetera.node.raft;
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.loop.Loop;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.ReceivedDatabases;
 import dev.cetera.node.spi.MemberConfig;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Persisted;
-import dev.cetera.raft.Proposal;
+import dev.cetera.raft.ProposalResult;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.Ready;
-import dev.cetera.raft.Recovered;
+import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.raftpb.RaftCodec;
@@ -35,14 +35,14 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     public sealed interface Input {
         /// One unit of time has passed.
         ///
-        /// @param counts for so many, or for none, as long as no leader is known ([HeadStart])
+        /// @param counts for so many, or for none, as long as no leader is known ([InitialTickAdvance])
         /// @param taken  told when it is noticed
         record Tick(int counts, Runnable taken) implements Input {}
 
         /// Starts an election, if this member may.
         record Campaign() implements Input {}
 
-        /// From another member, admitted by [Arrivals].
+        /// From another member, admitted by [InboundMessageFilter].
         record Received(Message message) implements Input {}
 
         /// Made complete by this member itself, or to be taken whatever else waits.
@@ -63,7 +63,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         record Transfer(long target) implements Input {}
 
         /// Leadership is to go to whoever can do without this member, if anybody can.
-        record StepAside() implements Input {}
+        record StepDown() implements Input {}
 
         record Durable(Persisted receipt) implements Input {}
 
@@ -73,7 +73,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         record Reconfigured(ConfChangeV2 change) implements Input {}
 
-        /// Readers have gathered in [Reads].
+        /// Readers have gathered in [LinearizableReads].
         record ReadRound() implements Input {}
 
         /// A snapshot covers the log up to here.
@@ -93,7 +93,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         void apply(List<Entry> entries);
 
         /// What becomes of the database that came with a snapshot of this index.
-        void settled(long index, ReceivedDatabases.Fate fate);
+        void settled(long index, ReceivedDatabases.Disposition disposition);
 
         /// A proposal will never be applied on account of this member.
         void refused(long requestId, Refusal why);
@@ -104,11 +104,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private final Raft raft;
     private final Effects effects;
-    private final Arrivals arrivals;
-    private final Reads reads;
+    private final InboundMessageFilter inboundFilter;
+    private final LinearizableReads reads;
     private final LogRetention retention;
-    private final RequestIds ids;
-    private final Time time;
+    private final RequestIdGenerator ids;
+    private final TimeSource time;
 
     /// A member that is alone doesn't wait for an election timeout.
     private final boolean fastForward;
@@ -116,8 +116,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private boolean toldAlone;
     private final int electionTicks;
     private final long requestNanos;
-    private final HeartbeatPace pace;
-    private final Postponed<Input> postponed = new Postponed<>(this::release);
+    private final HeartbeatMonitor pace;
+    private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
     /// Not known to be durable, oldest first.
     private final ArrayDeque<Ready.Write> writes = new ArrayDeque<>();
@@ -138,16 +138,16 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     public RaftLoop(
             Raft raft,
             Effects effects,
-            Arrivals arrivals,
-            Reads reads,
+            InboundMessageFilter inboundFilter,
+            LinearizableReads reads,
             LogRetention retention,
-            RequestIds ids,
-            Time time,
+            RequestIdGenerator ids,
+            TimeSource time,
             MemberConfig config,
-            Meters meters) {
+            NodeMetrics nodeMetrics) {
         this.raft = raft;
         this.effects = effects;
-        this.arrivals = arrivals;
+        this.inboundFilter = inboundFilter;
         this.reads = reads;
         this.retention = retention;
         this.ids = ids;
@@ -155,15 +155,15 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.fastForward = config.fastForwardElection();
         this.electionTicks = config.electionTicks();
         this.requestNanos = config.requestTimeoutNanos();
-        this.pace = new HeartbeatPace(config.tickMillis(), meters);
+        this.pace = new HeartbeatMonitor(config.tickMillis(), nodeMetrics);
         this.status = raft.status();
         this.confState = raft.confState();
     }
 
     /// Says what the machine begins with, in etcd's words.
-    public void describe(Recovered recovered) {
+    public void describe(RecoveredState recovered) {
         var now = raft.status();
-        RaftLog.begins(now, recovered, raft.termAt(now.lastIndex()));
+        RaftLogger.begins(now, recovered, raft.termAt(now.lastIndex()));
     }
 
     /// As of the end of the last batch.
@@ -202,9 +202,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (fastForward && aloneWithoutLeader(raft.status())) {
             if (!toldAlone) {
                 toldAlone = true;
-                HeadStart.tellAlone(raft.status().id(), electionTicks);
+                InitialTickAdvance.tellAlone(raft.status().id(), electionTicks);
             }
-            RaftLog.campaigns(raft.status());
+            RaftLogger.campaigns(raft.status());
             raft.campaign();
         }
         publish();
@@ -226,7 +226,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                 for (int i = 0; i < ticks && (i == 0 || waitsForLeader(raft.status())); i++) {
                     raft.tick();
                 }
-                postponed.expire(time.nanos());
+                deferredProposals.expire(time.nanos());
             }
             case Input.Campaign() -> raft.campaign();
             case Input.Received received -> receive(received);
@@ -242,7 +242,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.Propose proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.ProposeConfChange proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.Transfer(long target) -> raft.transferLeader(target);
-            case Input.StepAside() -> raft.stepAside();
+            case Input.StepDown() -> raft.stepAside();
             case Input.Durable(var receipt) -> durable(receipt);
             case Input.Applied(long index) -> applied(index);
             case Input.ConfChanged(var change) -> raft.confChanged(change);
@@ -255,14 +255,14 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private void durable(Persisted receipt) {
         raft.persisted(receipt);
         while (!writes.isEmpty() && writes.element().done().sequence() <= receipt.sequence()) {
-            arrivals.written(writes.remove().entries());
+            inboundFilter.written(writes.remove().entries());
         }
     }
 
     private void applied(long index) {
         raft.applied(index);
         while (!unapplied.isEmpty() && unapplied.element().getLast().index() <= index) {
-            arrivals.applied(unapplied.remove());
+            inboundFilter.applied(unapplied.remove());
         }
     }
 
@@ -271,7 +271,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         boolean news = raft.status().commit() < index;
         take(message);
         boolean taken = news && raft.firstIndex() == index + 1;
-        effects.settled(index, taken ? ReceivedDatabases.Fate.TAKEN : ReceivedDatabases.Fate.IGNORED);
+        effects.settled(index, taken ? ReceivedDatabases.Disposition.TAKEN : ReceivedDatabases.Disposition.IGNORED);
     }
 
     private void receive(Input.Received received) {
@@ -289,11 +289,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void take(Message message) {
         if (message instanceof Message.TimeoutNow urge && urge.term() == status.term()) {
-            RaftLog.urged(raft.status(), urge.from());
+            RaftLogger.urged(raft.status(), urge.from());
         }
-        var objection = raft.step(message);
-        if (objection != null) {
-            arrivals.refused(objection.reason() + MemberId.text(objection.from()), objection.text());
+        var stepError = raft.step(message);
+        if (stepError != null) {
+            inboundFilter.refused(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
         }
     }
 
@@ -302,16 +302,16 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// In order: whoever comes while others wait, waits behind them.
     private void propose(Input proposal, long deadlineNanos) {
         passOnPostponed();
-        if (postponed.isEmpty() && raft.takesProposals()) {
+        if (deferredProposals.isEmpty() && raft.takesProposals()) {
             pass(proposal);
         } else {
-            postponed.add(proposal, deadlineNanos);
+            deferredProposals.add(proposal, deadlineNanos);
         }
     }
 
     private void passOnPostponed() {
-        if (!postponed.isEmpty()) {
-            postponed.passOn(time.nanos(), raft::takesProposals, this::pass);
+        if (!deferredProposals.isEmpty()) {
+            deferredProposals.passOn(time.nanos(), raft::takesProposals, this::pass);
         }
     }
 
@@ -332,8 +332,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
     }
 
-    private void conclude(long id, Proposal result) {
-        if (result instanceof Proposal.Refused(var reason)) {
+    private void conclude(long id, ProposalResult result) {
+        if (result instanceof ProposalResult.Refused(var reason)) {
             effects.refused(
                     id,
                     switch (reason) {
@@ -345,7 +345,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void release(Input done) {
         if (done instanceof Input.Received(var message)) {
-            arrivals.release(message);
+            inboundFilter.release(message);
         }
     }
 
@@ -362,12 +362,12 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         var write = ready.write();
         if (write != null) {
             writes.add(write);
-            arrivals.writing(write.entries());
+            inboundFilter.writing(write.entries());
             effects.write(write);
         }
         if (!ready.apply().isEmpty()) {
             unapplied.add(ready.apply());
-            arrivals.applying(ready.apply());
+            inboundFilter.applying(ready.apply());
             effects.apply(ready.apply());
         }
         for (var read : ready.reads()) {
@@ -427,9 +427,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             return;
         }
         if (now.role() == Role.LEADER && alone()) {
-            RaftLog.votedForItself(now);
+            RaftLogger.votedForItself(now);
         }
-        RaftLog.changed(before, now);
+        RaftLogger.changed(before, now);
         pace.reset();
         if (now.leader() != before.leader() && now.leader() != 0) {
             reads.newLeader();

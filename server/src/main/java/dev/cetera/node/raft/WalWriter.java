@@ -3,9 +3,9 @@ package dev.cetera.node.raft;
 import dev.cetera.config.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
-import dev.cetera.loop.Time;
-import dev.cetera.node.spi.Link;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Persisted;
@@ -51,9 +51,9 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     private final Wal wal;
     private final Snapshots snapshots;
     private final Effects effects;
-    private final Link link;
-    private final Time time;
-    private final Meters meters;
+    private final RaftTransport transport;
+    private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
 
     /// The newest snapshot that the log names.
     private long newestMark;
@@ -64,16 +64,16 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             Snapshots snapshots,
             Wal.SnapshotMark newest,
             Effects effects,
-            Link link,
-            Time time,
-            Meters meters) {
+            RaftTransport transport,
+            TimeSource time,
+            NodeMetrics nodeMetrics) {
         this.wal = wal;
         this.snapshots = snapshots;
         this.newestMark = newest.index();
         this.effects = effects;
-        this.link = link;
+        this.transport = transport;
         this.time = time;
-        this.meters = meters;
+        this.nodeMetrics = nodeMetrics;
     }
 
     @Override
@@ -106,7 +106,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             long began = time.nanos();
             wal.sync();
             long took = time.nanos() - began;
-            meters.walSynced(took);
+            nodeMetrics.walSynced(took);
             if (took > SLOW_NANOS) {
                 LOG.warning("sync duration of " + GoDuration.text(took) + ", expected less than "
                         + GoDuration.text(SLOW_NANOS));
@@ -116,7 +116,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             effects.durable(receipt);
         }
         if (!messages.isEmpty()) {
-            link.send(messages);
+            transport.send(messages);
         }
     }
 

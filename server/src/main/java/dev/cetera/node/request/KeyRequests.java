@@ -15,19 +15,19 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.apply.Ranges;
+import dev.cetera.apply.RangeExecutor;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.auth.Rights;
-import dev.cetera.loop.Time;
-import dev.cetera.mvcc.Listing;
+import dev.cetera.auth.AuthSnapshot;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeCursor;
 import dev.cetera.mvcc.Store;
-import dev.cetera.node.Answer;
-import dev.cetera.node.LongAnswer;
-import dev.cetera.node.LongWork;
-import dev.cetera.node.RangeAnswer;
-import dev.cetera.node.apply.SlowRequests;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.RawRangeResponse;
+import dev.cetera.node.StreamedRange;
+import dev.cetera.node.apply.SlowRequestLogger;
+import dev.cetera.node.spi.NodeMetrics;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -47,76 +47,87 @@ final class KeyRequests {
 
     private final StateMachine machine;
     private final Store store;
-    private final Requests requests;
-    private final LongWork work;
-    private final Time time;
-    private final Meters meters;
+    private final RaftRequests requests;
+    private final BlockingExecutor work;
+    private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
     private final long mostDeleted;
 
     /// As below, with what the heap allows.
-    KeyRequests(StateMachine machine, Requests requests, LongWork work, Time time, Meters meters) {
-        this(machine, requests, work, time, meters, MOST_DELETED);
+    KeyRequests(
+            StateMachine machine,
+            RaftRequests requests,
+            BlockingExecutor work,
+            TimeSource time,
+            NodeMetrics nodeMetrics) {
+        this(machine, requests, work, time, nodeMetrics, MOST_DELETED);
     }
 
     /// @param mostDeleted keys that one request may delete
-    KeyRequests(StateMachine machine, Requests requests, LongWork work, Time time, Meters meters, long mostDeleted) {
+    KeyRequests(
+            StateMachine machine,
+            RaftRequests requests,
+            BlockingExecutor work,
+            TimeSource time,
+            NodeMetrics nodeMetrics,
+            long mostDeleted) {
         this.machine = machine;
         this.store = machine.store();
         this.requests = requests;
         this.work = work;
         this.time = time;
-        this.meters = meters;
+        this.nodeMetrics = nodeMetrics;
         this.mostDeleted = mostDeleted;
     }
 
-    void range(Door door, RangeRequest request, Answer<RangeAnswer> answer) {
+    void range(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
         long began = time.nanos();
-        var told = new Answer<RangeAnswer>() {
+        var told = new Callback<RawRangeResponse>() {
             @Override
-            public void done(RangeAnswer found) {
-                answer.done(found);
-                meters.ranged();
+            public void done(RawRangeResponse found) {
+                callback.done(found);
+                nodeMetrics.ranged();
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequests.tellOfSlowRange(slow, request, found);
+                    SlowRequestLogger.tellOfSlowRange(slow, request, found);
                 }
             }
 
             @Override
             public void refused(Refusal why) {
-                answer.refused(why);
+                callback.refused(why);
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequests.tellOfSlowRange(slow, request, why);
+                    SlowRequestLogger.tellOfSlowRange(slow, request, why);
                 }
             }
         };
         if (request.getSerializable()) {
-            read(door, request, told);
+            read(authorizer, request, told);
         } else {
-            requests.afterLinearization(told, () -> read(door, request, told));
+            requests.afterLinearization(told, () -> read(authorizer, request, told));
         }
     }
 
     /// What a read has taken that began then, when that is worth a line; else 0.
     private long slowNanos(long began) {
         long took = time.nanos() - began;
-        if (!SlowRequests.isSlow(took)) {
+        if (!SlowRequestLogger.isSlow(took)) {
             return 0;
         }
-        meters.requestSlow();
+        nodeMetrics.requestSlow();
         return took;
     }
 
-    private void read(Door door, RangeRequest request, Answer<RangeAnswer> answer) {
-        var rights = door.rights();
-        var refusal = door.refuses(rights, needs -> needs.range(request));
+    private void read(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
+        var authSnapshot = authorizer.rights();
+        var refusal = authorizer.refuses(authSnapshot, needs -> needs.range(request));
         if (refusal != null) {
-            answer.refused(refusal);
+            callback.refused(refusal);
         } else if (mayBeBig(request)) {
-            work.later(answer, () -> readNow(door, rights, request, answer));
+            work.later(callback, () -> readNow(authorizer, authSnapshot, request, callback));
         } else {
-            work.now(answer, () -> readNow(door, rights, request, answer));
+            work.now(callback, () -> readNow(authorizer, authSnapshot, request, callback));
         }
     }
 
@@ -127,7 +138,7 @@ final class KeyRequests {
         if (request.getRevision() > 0) {
             return true; // how many keys there were in the past only a walk through all of the range can tell
         }
-        long most = Ranges.mostRead(request);
+        long most = RangeExecutor.mostRead(request);
         return !request.getCountOnly() && (most == 0 || most > LIST_IN_PLACE_KEYS);
     }
 
@@ -135,122 +146,138 @@ final class KeyRequests {
         return !request.getRangeEnd().isEmpty() && !request.getCountOnly();
     }
 
-    private void readNow(Door door, Rights under, RangeRequest request, Answer<RangeAnswer> answer) throws IOException {
-        if (isList(request) && Ranges.isInKeyOrder(request)) {
-            list(door, under, request, answer);
+    private void readNow(
+            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
+            throws IOException {
+        if (isList(request) && RangeExecutor.isInKeyOrder(request)) {
+            list(authorizer, under, request, callback);
             return;
         }
-        var share = machine.room().share(1);
-        switch (machine.read(request, share)) {
-            case Outcome.Done<Ranges.Ranged>(var found) -> {
-                var held = share.isLong() && !found.kvs().isEmpty() ? timed(new HeldList(found.kvs(), share)) : null;
+        var reservation = machine.room().share(1);
+        switch (machine.read(request, reservation)) {
+            case Outcome.Done<RangeExecutor.Ranged>(var found) -> {
+                var held = reservation.isLong() && !found.kvs().isEmpty()
+                        ? timed(new BufferedRange(found.kvs(), reservation))
+                        : null;
                 if (held == null) {
-                    share.close();
+                    reservation.close();
                 }
-                var list = new RangeAnswer(
+                var list = new RawRangeResponse(
                         found.revision(), held == null ? found.kvs() : List.of(), held, found.more(), found.count());
-                door.leave(under, needs -> needs.range(request), held == null ? answer : orClosed(answer, held), list);
+                authorizer.leave(
+                        under, needs -> needs.range(request), held == null ? callback : orClosed(callback, held), list);
             }
-            case Outcome.Refused<Ranges.Ranged>(var why) -> {
-                share.close();
-                answer.refused(why);
+            case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
+                reservation.close();
+                callback.refused(why);
             }
         }
     }
 
     /// Keeps nothing in memory of what turns out to be long.
-    private void list(Door door, Rights under, RangeRequest request, Answer<RangeAnswer> answer) throws IOException {
-        switch (Ranges.list(store, request, store.limits().listedBytes())) {
-            case Outcome.Done<Listing>(var found) -> {
+    private void list(
+            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
+            throws IOException {
+        switch (RangeExecutor.list(store, request, store.limits().listedBytes())) {
+            case Outcome.Done<RangeCursor>(var found) -> {
                 var whole = found.whole();
-                var rest = whole == null ? timed(new StoredList(found, work)) : null;
-                var list = new RangeAnswer(
+                var rest = whole == null ? timed(new BackendRange(found, work)) : null;
+                var list = new RawRangeResponse(
                         found.revision(), whole == null ? List.of() : whole, rest, found.more(), found.count());
-                door.leave(under, needs -> needs.range(request), rest == null ? answer : orClosed(answer, rest), list);
+                authorizer.leave(
+                        under, needs -> needs.range(request), rest == null ? callback : orClosed(callback, rest), list);
             }
-            case Outcome.Refused<Listing>(var why) -> answer.refused(why);
+            case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
         }
     }
 
-    private LongAnswer timed(LongAnswer list) {
-        return new TimedAnswer(list, time, time.nanos());
+    private StreamedRange timed(StreamedRange list) {
+        return new DeadlineRange(list, time, time.nanos());
     }
 
-    private static Answer<RangeAnswer> orClosed(Answer<RangeAnswer> answer, LongAnswer rest) {
-        return new Answer<>() {
+    private static Callback<RawRangeResponse> orClosed(Callback<RawRangeResponse> callback, StreamedRange rest) {
+        return new Callback<>() {
             @Override
-            public void done(RangeAnswer value) {
-                answer.done(value);
+            public void done(RawRangeResponse value) {
+                callback.done(value);
             }
 
             @Override
             public void refused(Refusal why) {
                 rest.close();
-                answer.refused(why);
+                callback.refused(why);
             }
         };
     }
 
-    void put(Door door, PutRequest request, Answer<PutResponse> answer) {
-        requests.propose(door, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, answer);
+    void put(Authorizer authorizer, PutRequest request, Callback<PutResponse> callback) {
+        requests.propose(authorizer, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, callback);
     }
 
-    void deleteRange(Door door, DeleteRangeRequest request, Answer<DeleteRangeResponse> answer) {
+    void deleteRange(Authorizer authorizer, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
-        propose(door, change, deletedBy(request), DeleteRangeResponse.class, answer);
+        propose(authorizer, change, deletedBy(request), DeleteRangeResponse.class, callback);
     }
 
-    void txn(Door door, TxnRequest request, Answer<TxnResponse> answer) {
+    void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         if (!readsOnly(request)) {
-            change(door, request, answer);
+            change(authorizer, request, callback);
         } else if (isSerializable(request)) {
-            read(door, request, answer);
+            read(authorizer, request, callback);
         } else {
-            requests.afterLinearization(answer, () -> read(door, request, answer));
+            requests.afterLinearization(callback, () -> read(authorizer, request, callback));
         }
     }
 
     /// Go members at which no client waits leave out the ranges that stand in a transaction itself, and so make the
     /// changes of one that all others refuse for a revision that can't be read. Such a one must not get into the
     /// log.
-    private void change(Door door, TxnRequest request, Answer<TxnResponse> answer) {
+    private void change(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         if (operations(request).allMatch(op -> op.getRequestRange().getRevision() == 0)) {
-            propose(door, request, answer);
+            propose(authorizer, request, callback);
             return;
         }
         requests.afterLinearization(
-                answer,
-                () -> door.enter(
+                callback,
+                () -> authorizer.enter(
                         needs -> needs.txn(request),
-                        answer,
-                        () -> work.later(answer, () -> proposeReadable(door, request, answer))));
+                        callback,
+                        () -> work.later(callback, () -> proposeReadable(authorizer, request, callback))));
     }
 
-    private void proposeReadable(Door door, TxnRequest request, Answer<TxnResponse> answer) throws IOException {
+    private void proposeReadable(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback)
+            throws IOException {
         var refusal = machine.refusesRanges(request);
         if (refusal == null) {
-            propose(door, request, answer);
+            propose(authorizer, request, callback);
         } else {
-            answer.refused(refusal);
+            callback.refused(refusal);
         }
     }
 
-    private void propose(Door door, TxnRequest request, Answer<TxnResponse> answer) {
+    private void propose(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setTxn(spelledOut(request));
-        propose(door, change, deletedBy(request), TxnResponse.class, answer);
+        propose(authorizer, change, deletedBy(request), TxnResponse.class, callback);
     }
 
     /// An entry whose deletions no memory can hold would end every member, and again at each start.
     ///
     /// @param deleted keys that it deletes at most
     private <T extends Message> void propose(
-            Door door, InternalRaftRequest.Builder request, long deleted, Class<T> type, Answer<T> answer) {
+            Authorizer authorizer,
+            InternalRaftRequest.Builder request,
+            long deleted,
+            Class<T> type,
+            Callback<T> callback) {
         if (deleted <= mostDeleted) {
-            requests.propose(door, request, type, answer);
+            requests.propose(authorizer, request, type, callback);
         } else {
             // Who may not delete them is told that, and not how many there are.
             requests.enter(
-                    door, needs -> needs.request(request), answer, _ -> answer.refused(Refusal.REQUEST_TOO_LARGE));
+                    authorizer,
+                    needs -> needs.request(request),
+                    callback,
+                    _ -> callback.refused(Refusal.REQUEST_TOO_LARGE));
         }
     }
 
@@ -320,36 +347,40 @@ final class KeyRequests {
         return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream());
     }
 
-    private void read(Door door, TxnRequest request, Answer<TxnResponse> answer) {
+    private void read(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         long began = time.nanos();
-        var rights = door.rights();
-        door.enter(
+        var authSnapshot = authorizer.rights();
+        authorizer.enter(
                 needs -> needs.txn(request),
-                answer,
-                () -> work.later(answer, () -> readNow(door, rights, request, began, answer)));
+                callback,
+                () -> work.later(callback, () -> readNow(authorizer, authSnapshot, request, began, callback)));
     }
 
-    private void readNow(Door door, Rights under, TxnRequest request, long began, Answer<TxnResponse> answer)
+    private void readNow(
+            Authorizer authorizer, AuthSnapshot under, TxnRequest request, long began, Callback<TxnResponse> callback)
             throws IOException {
         switch (machine.read(request)) {
             case Outcome.Done<TxnResponse>(var response) -> {
-                door.leave(under, needs -> needs.txn(request), answer, response);
-                meters.transacted(response.getResponsesCount());
+                authorizer.leave(under, needs -> needs.txn(request), callback, response);
+                nodeMetrics.transacted(response.getResponsesCount());
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequests.tellOfSlowTxn(slow, request, response);
+                    SlowRequestLogger.tellOfSlowTxn(slow, request, response);
                 }
             }
-            case Outcome.Refused<TxnResponse>(var why) -> answer.refused(why);
+            case Outcome.Refused<TxnResponse>(var why) -> callback.refused(why);
         }
     }
 
-    void compact(Door door, CompactionRequest request, Answer<CompactionResponse> answer) {
+    void compact(Authorizer authorizer, CompactionRequest request, Callback<CompactionResponse> callback) {
         requests.propose(
-                door, InternalRaftRequest.newBuilder().setCompaction(request), CompactionResponse.class, answer);
+                authorizer,
+                InternalRaftRequest.newBuilder().setCompaction(request),
+                CompactionResponse.class,
+                callback);
     }
 
-    void linearize(Answer<Long> answer) {
-        requests.afterLinearization(answer, () -> answer.done(store.view().revision()));
+    void linearize(Callback<Long> callback) {
+        requests.afterLinearization(callback, () -> callback.done(store.view().revision()));
     }
 }

@@ -8,13 +8,13 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.config.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.mvcc.KvHash;
-import dev.cetera.node.Answer;
-import dev.cetera.node.LongWork;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
-import dev.cetera.node.spi.Peers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,17 +32,17 @@ public final class CorruptionCheck {
 
     private final long memberId;
     private final Supplier<Membership> members;
-    private final Peers peers;
-    private final Self self;
+    private final PeerClient peerClient;
+    private final LocalState localState;
     private final long timeoutNanos;
     private final AtomicBoolean running = new AtomicBoolean();
 
     /// What a check needs of the member itself.
-    interface Self {
+    interface LocalState {
         /// Hashes the keys as of the newest revision, which takes a while, on another thread.
-        void hash(Answer<KvHash> answer);
+        void hash(Callback<KvHash> callback);
 
-        void linearize(Answer<Long> answer);
+        void linearize(Callback<Long> callback);
 
         boolean leads();
 
@@ -50,24 +50,29 @@ public final class CorruptionCheck {
         void raiseCorrupt(long member);
     }
 
-    CorruptionCheck(long memberId, Supplier<Membership> members, Peers peers, Self self, MemberConfig config) {
+    CorruptionCheck(
+            long memberId,
+            Supplier<Membership> members,
+            PeerClient peerClient,
+            LocalState localState,
+            MemberConfig config) {
         this.memberId = memberId;
         this.members = members;
-        this.peers = peers;
-        this.self = self;
+        this.peerClient = peerClient;
+        this.localState = localState;
         this.timeoutNanos = config.requestTimeoutNanos();
     }
 
     /// Of the keys of a member.
     ///
     /// @param work for the hashing
-    public static CorruptionCheck of(Engine engine, LongWork work) {
-        var self = new OwnKeys(engine, work);
+    public static CorruptionCheck of(Engine engine, BlockingExecutor work) {
+        var self = new LocalHasher(engine, work);
         return new CorruptionCheck(engine.memberId(), engine::membership, engine.peers(), self, engine.config());
     }
 
     /// What another member said, or why it said nothing.
-    private record Told(
+    private record PeerHash(
             Member member,
             @Nullable HashKVResponse hash,
             @Nullable PeerException failure) {}
@@ -82,7 +87,7 @@ public final class CorruptionCheck {
         return ownHash()
                 .thenCompose(own -> ask(own.revision()).thenAccept(all -> {
                     long different = all.stream()
-                            .filter(told -> differsInitially(own, told))
+                            .filter(peerHash -> differsInitially(own, peerHash))
                             .count();
                     if (different > 0) {
                         throw new CompletionException(
@@ -92,16 +97,16 @@ public final class CorruptionCheck {
                 }));
     }
 
-    private boolean differsInitially(KvHash own, Told told) {
-        var hash = told.hash();
+    private boolean differsInitially(KvHash own, PeerHash peerHash) {
+        var hash = peerHash.hash();
         if (hash == null) {
-            tellWhyNot(own, told);
+            tellWhyNot(own, peerHash);
             return false;
         }
         if (hash.getHash() == own.hash()) {
             return false;
         }
-        var peer = id(told.member().id());
+        var peer = id(peerHash.member().id());
         if (hash.getCompactRevision() != own.compactRevision()) {
             LOG.warning(id(memberId) + " cannot check hash of peer(" + peer
                     + "): peer has a different compact revision " + hash.getCompactRevision() + " (revision:"
@@ -114,14 +119,15 @@ public final class CorruptionCheck {
         return true;
     }
 
-    private void tellWhyNot(KvHash own, Told told) {
-        var failure = told.failure();
+    private void tellWhyNot(KvHash own, PeerHash peerHash) {
+        var failure = peerHash.failure();
         var why = failure == null ? null : failure.refusal();
         if (why != Refusal.FUTURE_REVISION && why != Refusal.COMPACTED) {
             return;
         }
-        var urls =
-                told.member().peerUrls().stream().map(url -> "\"" + url + "\"").toList();
+        var urls = peerHash.member().peerUrls().stream()
+                .map(url -> "\"" + url + "\"")
+                .toList();
         LOG.warning(id(memberId) + " cannot check the hash of peer([" + String.join(" ", urls) + "]) at revision "
                 + own.revision() + ": "
                 + (why == Refusal.FUTURE_REVISION ? "peer is lagging behind" : "local node is lagging behind") + "(\""
@@ -132,7 +138,7 @@ public final class CorruptionCheck {
 
     /// One comparison, unless another member leads or the last one is not over.
     public void round() {
-        if (!self.leads() || !running.compareAndSet(false, true)) {
+        if (!localState.leads() || !running.compareAndSet(false, true)) {
             return;
         }
         LOG.debug("comparing the keys of all members");
@@ -151,7 +157,7 @@ public final class CorruptionCheck {
     }
 
     /// The alarm is raised for the first member that is found, and for no other in this round.
-    private void compare(KvHash before, KvHash after, List<Told> all) {
+    private void compare(KvHash before, KvHash after, List<PeerHash> all) {
         var suspects = new ArrayList<Long>();
         if (after.hash() != before.hash()
                 && after.revision() == before.revision()
@@ -160,14 +166,14 @@ public final class CorruptionCheck {
                     + " for revision " + before.revision());
             suspects.add(memberId);
         }
-        for (var told : all) {
-            var hash = told.hash();
-            if (hash != null && suspicious(before, after, told.member().id(), hash)) {
-                suspects.add(told.member().id());
+        for (var peerHash : all) {
+            var hash = peerHash.hash();
+            if (hash != null && suspicious(before, after, peerHash.member().id(), hash)) {
+                suspects.add(peerHash.member().id());
             }
         }
         if (!suspects.isEmpty()) {
-            self.raiseCorrupt(suspects.getFirst());
+            localState.raiseCorrupt(suspects.getFirst());
         }
     }
 
@@ -196,18 +202,18 @@ public final class CorruptionCheck {
 
     private CompletableFuture<KvHash> ownHash() {
         var hash = new CompletableFuture<KvHash>();
-        self.hash(completing(hash));
+        localState.hash(completing(hash));
         return hash;
     }
 
     private CompletableFuture<Long> linearized() {
         var index = new CompletableFuture<Long>();
-        self.linearize(completing(index));
+        localState.linearize(completing(index));
         return index;
     }
 
-    private static <T> Answer<T> completing(CompletableFuture<T> future) {
-        return new Answer<>() {
+    private static <T> Callback<T> completing(CompletableFuture<T> future) {
+        return new Callback<>() {
             @Override
             public void done(T value) {
                 future.complete(value);
@@ -221,26 +227,27 @@ public final class CorruptionCheck {
     }
 
     /// All other members, at once. Each answers or fails within a bounded time.
-    private CompletableFuture<List<Told>> ask(long revision) {
+    private CompletableFuture<List<PeerHash>> ask(long revision) {
         var others = members.get().members().stream()
                 .filter(member -> member.id() != memberId && !member.peerUrls().isEmpty())
-                .map(member -> peers.hashKv(member, revision)
-                        .<Told>handle((hash, failed) ->
-                                new Told(member, hash, failed == null ? null : PeerException.of(failed))))
+                .map(member -> peerClient
+                        .hashKv(member, revision)
+                        .<PeerHash>handle((hash, failed) ->
+                                new PeerHash(member, hash, failed == null ? null : PeerException.of(failed))))
                 .toList();
         return CompletableFuture.allOf(others.toArray(CompletableFuture[]::new)).thenApply(_ -> {
             var all = others.stream().map(CompletableFuture::join).toList();
-            all.forEach(told -> tellFailure(told, revision));
+            all.forEach(peerHash -> tellFailure(peerHash, revision));
             return all;
         });
     }
 
     /// A failure is that of the last URL that was tried.
-    private void tellFailure(Told told, long revision) {
-        var failure = told.failure();
+    private void tellFailure(PeerHash peerHash, long revision) {
+        var failure = peerHash.failure();
         if (failure != null) {
             LOG.warning(id(memberId) + " hash-kv error \"" + failure.getMessage() + "\" on peer \""
-                    + told.member().peerUrls().getLast() + "\" with revision " + revision);
+                    + peerHash.member().peerUrls().getLast() + "\" with revision " + revision);
         }
     }
 

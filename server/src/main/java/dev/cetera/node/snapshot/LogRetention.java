@@ -1,7 +1,7 @@
 package dev.cetera.node.snapshot;
 
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Raft;
 
@@ -13,12 +13,12 @@ public final class LogRetention {
     private static final Log LOG = Log.of("etcdserver");
 
     private final LogLimits limits;
-    private final Departures departures;
-    private final Time time;
+    private final PendingSnapshots pendingSnapshots;
+    private final TimeSource time;
 
-    public LogRetention(LogLimits limits, Departures departures, Time time) {
+    public LogRetention(LogLimits limits, PendingSnapshots pendingSnapshots, TimeSource time) {
         this.limits = limits;
-        this.departures = departures;
+        this.pendingSnapshots = pendingSnapshots;
         this.time = time;
     }
 
@@ -29,7 +29,7 @@ public final class LogRetention {
 
     /// Lets go of what a snapshot at `index` makes dispensable.
     public void cut(Raft raft, long index) {
-        if (departures.holdTheLog(time.nanos()) && raft.logBytes() < limits.mostHeldBytes()) {
+        if (pendingSnapshots.holdTheLog(time.nanos()) && raft.logBytes() < limits.mostHeldBytes()) {
             LOG.info("skip compaction since there is an inflight snapshot");
             return;
         }

@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.apply.ReceivedState;
 import dev.cetera.disk.Disk;
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
 import dev.cetera.snap.IncomingDatabase;
 import dev.cetera.snap.Snapshots;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 /// loop.
 public final class ReceivedDatabases {
     /// What became of a message.
-    public enum Fate {
+    public enum Disposition {
         /// Raft goes on from it; the file is needed until it is installed.
         TAKEN,
         /// Raft has no use for it.
@@ -62,28 +62,32 @@ public final class ReceivedDatabases {
     @GuardedBy("this")
     private int arriving;
 
-    private final Time time;
-    private final Meters meters;
+    private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
 
     /// @param raft takes a message whose database is there, or answers that it can't now
     public ReceivedDatabases(
-            Disk disk, Snapshots snapshots, Predicate<Message.InstallSnapshot> raft, Time time, Meters meters) {
+            Disk disk,
+            Snapshots snapshots,
+            Predicate<Message.InstallSnapshot> raft,
+            TimeSource time,
+            NodeMetrics nodeMetrics) {
         this.time = time;
-        this.meters = meters;
+        this.nodeMetrics = nodeMetrics;
         this.disk = disk;
         this.snapshots = snapshots;
         this.raft = raft;
     }
 
-    /// As [Inbound#receiveSnapshot].
-    public Inbound.SnapshotInlet open(Message.InstallSnapshot message) throws IOException {
+    /// As [RaftReceiver#receiveSnapshot].
+    public RaftReceiver.SnapshotSink open(Message.InstallSnapshot message) throws IOException {
         begin();
         boolean begun = false;
         try {
-            var inlet = new Inlet(
+            var fileSink = new FileSink(
                     message, snapshots.receive(message.snapshot().meta().index()));
             begun = true;
-            return inlet;
+            return fileSink;
         } finally {
             if (!begun) {
                 end();
@@ -104,9 +108,9 @@ public final class ReceivedDatabases {
 
     /// Deletes the file of a message, and older ones after an installation, unless another message needs them.
     /// May wait for the disk.
-    public synchronized void settled(long index, Fate fate) {
+    public synchronized void settled(long index, Disposition disposition) {
         var use = uses.computeIfAbsent(index, _ -> new Use());
-        switch (fate) {
+        switch (disposition) {
             case TAKEN -> {
                 use.unsettled--;
                 use.taken++;
@@ -115,7 +119,8 @@ public final class ReceivedDatabases {
             case INSTALLED -> forgetTakenUpTo(index);
         }
         uses.values().removeIf(Use::isOver);
-        delete(other -> other == index || (fate == Fate.INSTALLED && Long.compareUnsigned(other, index) < 0));
+        delete(other ->
+                other == index || (disposition == Disposition.INSTALLED && Long.compareUnsigned(other, index) < 0));
     }
 
     /// Raft may have gone on from an older one a moment before, which is not installed any more then.
@@ -148,13 +153,13 @@ public final class ReceivedDatabases {
         uses.computeIfAbsent(index, _ -> new Use()).unsettled++;
     }
 
-    private final class Inlet implements Inbound.SnapshotInlet {
+    private final class FileSink implements RaftReceiver.SnapshotSink {
         private final long beganNanos = time.nanos();
         private final Message.InstallSnapshot message;
         private final IncomingDatabase file;
         private boolean open = true;
 
-        Inlet(Message.InstallSnapshot message, IncomingDatabase file) {
+        FileSink(Message.InstallSnapshot message, IncomingDatabase file) {
             this.message = message;
             this.file = file;
         }
@@ -170,13 +175,13 @@ public final class ReceivedDatabases {
             long writtenNanos = time.nanos();
             file.complete(path -> {
                 long now = time.nanos();
-                meters.databaseReceived(now - writtenNanos, now - beganNanos);
+                nodeMetrics.databaseReceived(now - writtenNanos, now - beganNanos);
                 ReceivedState.check(disk, path, message.snapshot());
             });
             publish(index, file);
             SNAP_LOG.info("saved database snapshot to disk [total bytes: " + file.bytes() + "]");
             if (!raft.test(message)) {
-                settled(index, Fate.IGNORED);
+                settled(index, Disposition.IGNORED);
                 throw new IOException("the member is stopping");
             }
         }

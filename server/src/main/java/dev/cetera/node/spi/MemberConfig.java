@@ -1,6 +1,6 @@
 package dev.cetera.node.spi;
 
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Retention;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ public record MemberConfig(
         long maxRequestBytes,
         Clustering clustering,
         Retention retention,
-        Shrinking shrinking) {
+        ShrinkPolicy shrinking) {
     /// What etcd takes for a quota of 0.
     static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
@@ -92,7 +92,7 @@ public record MemberConfig(
                 maxRequestBytes,
                 Clustering.DEFAULTS,
                 Retention.ALL,
-                Shrinking.NEVER);
+                ShrinkPolicy.NEVER);
     }
 
     public MemberConfig withClustering(Clustering other) {
@@ -103,11 +103,11 @@ public record MemberConfig(
         return with(clustering, other, shrinking);
     }
 
-    public MemberConfig withShrinking(Shrinking other) {
+    public MemberConfig withShrinking(ShrinkPolicy other) {
         return with(clustering, retention, other);
     }
 
-    private MemberConfig with(Clustering newClustering, Retention newRetention, Shrinking newShrinking) {
+    private MemberConfig with(Clustering newClustering, Retention newRetention, ShrinkPolicy newShrinking) {
         return new MemberConfig(
                 name,
                 dataDir,

@@ -7,10 +7,10 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.config.GoDuration;
 import dev.cetera.config.Retention;
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
@@ -27,7 +27,7 @@ final class AutoCompaction {
     private final Supplier<Status> status;
     private final Proposer proposer;
 
-    AutoCompaction(Retention retention, Store store, Time time, Supplier<Status> status, Proposer proposer) {
+    AutoCompaction(Retention retention, Store store, TimeSource time, Supplier<Status> status, Proposer proposer) {
         this.compactor = Compactor.of(retention, time.nanos());
         this.store = store;
         this.status = status;
@@ -49,7 +49,7 @@ final class AutoCompaction {
         LOG.notice("Starting auto-compaction at revision " + revision + " (retention: " + asking.retention() + ")");
         var request = InternalRaftRequest.newBuilder()
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision));
-        proposer.propose(request, new Answer<>() {
+        proposer.propose(request, new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 switch (outcome) {

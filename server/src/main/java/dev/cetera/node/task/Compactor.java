@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when history is forgotten, and how much. One compaction is under way at a time. Confined to the
 /// member's clock, but for [#succeeded] and [#failed], which may come from any thread.
-public sealed interface Compactor permits Periodic, Trailing {
+public sealed interface Compactor permits PeriodicCompactor, RevisionCompactor {
     /// Whether this member is the one that compacts.
     enum Role {
         /// It leads.
@@ -37,8 +37,8 @@ public sealed interface Compactor permits Periodic, Trailing {
     static @Nullable Compactor of(Retention retention, long nowNanos) {
         return switch (retention) {
             case Retention.All() -> null;
-            case Retention.Period(long nanos) -> new Periodic(nanos, nowNanos);
-            case Retention.Revisions(long count) -> new Trailing(count, nowNanos);
+            case Retention.Period(long nanos) -> new PeriodicCompactor(nanos, nowNanos);
+            case Retention.Revisions(long count) -> new RevisionCompactor(count, nowNanos);
         };
     }
 }

@@ -6,11 +6,11 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
-import dev.cetera.loop.Time;
-import dev.cetera.node.bootstrap.Boot;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
-import dev.cetera.node.spi.Peers;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import java.util.ArrayList;
@@ -37,8 +37,8 @@ final class VersionMonitor {
 
     private final long memberId;
     private final Members members;
-    private final Peers peers;
-    private final Time time;
+    private final PeerClient peerClient;
+    private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
 
@@ -55,10 +55,16 @@ final class VersionMonitor {
     /// The membership that the last round was about.
     private volatile @Nullable Membership asked;
 
-    VersionMonitor(long memberId, Members members, Peers peers, Time time, Supplier<Status> status, Proposer proposer) {
+    VersionMonitor(
+            long memberId,
+            Members members,
+            PeerClient peerClient,
+            TimeSource time,
+            Supplier<Status> status,
+            Proposer proposer) {
         this.memberId = memberId;
         this.members = members;
-        this.peers = peers;
+        this.peerClient = peerClient;
         this.time = time;
         this.status = status;
         this.proposer = proposer;
@@ -80,7 +86,7 @@ final class VersionMonitor {
 
     private boolean mayRise() {
         var version = members.now().version();
-        return version == null || version.compareTo(Boot.RELEASE.withoutPatch()) < 0;
+        return version == null || version.compareTo(Bootstrap.RELEASE.withoutPatch()) < 0;
     }
 
     /// A new leader decides at once.
@@ -105,7 +111,7 @@ final class VersionMonitor {
         var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     var decision =
-                            decide(answers.stream().map(CompletableFuture::join).toList(), Boot.RELEASE);
+                            decide(answers.stream().map(CompletableFuture::join).toList(), Bootstrap.RELEASE);
                     if (open.compareAndSet(true, false)) {
                         decided(decision);
                     }
@@ -125,9 +131,9 @@ final class VersionMonitor {
 
     private CompletableFuture<Release> release(Member member) {
         if (member.id() == memberId) {
-            return CompletableFuture.completedFuture(new Release(memberId, Boot.RELEASE.text()));
+            return CompletableFuture.completedFuture(new Release(memberId, Bootstrap.RELEASE.text()));
         }
-        return peers.versions(member).handle((versions, failed) -> {
+        return peerClient.versions(member).handle((versions, failed) -> {
             if (versions != null) {
                 return new Release(member.id(), versions.server());
             }

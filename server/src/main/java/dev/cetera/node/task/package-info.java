@@ -2,8 +2,8 @@
 ///
 /// A [dev.cetera.node.task.Compactor] only decides: it is shown the time and the current revision, and says to which
 /// revision history is to be forgotten now. It has no thread and no clock; `node` asks it at every tick, proposes what
-/// it says and reports how that went. [dev.cetera.node.task.Periodic] keeps a span of time,
-/// [dev.cetera.node.task.Trailing] a number of revisions.
+/// it says and reports how that went. [dev.cetera.node.task.PeriodicCompactor] keeps a span of time,
+/// [dev.cetera.node.task.RevisionCompactor] a number of revisions.
 @NullMarked
 package dev.cetera.node.task;
 

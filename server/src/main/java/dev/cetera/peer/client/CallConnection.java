@@ -1,8 +1,8 @@
 package dev.cetera.peer.client;
 
 import com.google.protobuf.ByteString;
-import dev.cetera.http.AnswerParts;
-import dev.cetera.tls.Reasons;
+import dev.cetera.http.ResponseParts;
+import dev.cetera.tls.HandshakeErrors;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -25,7 +25,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final CallPool pool;
     private final String authority;
     private @Nullable ChannelHandlerContext ctx;
-    private CallPool.@Nullable Waiting request;
+    private CallPool.@Nullable PendingRequest request;
     private @Nullable HttpResponse head;
     private ByteString.Output body = ByteString.newOutput();
     private boolean usedBefore;
@@ -59,7 +59,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /// Sends a request; nothing else is under way here.
-    void send(CallPool.Waiting next) {
+    void send(CallPool.PendingRequest next) {
         request = next;
         head = null;
         body = ByteString.newOutput();
@@ -102,7 +102,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         if (part instanceof HttpResponse response) {
-            if (AnswerParts.isInterim(response)) {
+            if (ResponseParts.isInterim(response)) {
                 return;
             }
             head = response;
@@ -113,7 +113,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    private void take(CallPool.Waiting asked, HttpResponse begun, HttpContent content) {
+    private void take(CallPool.PendingRequest asked, HttpResponse begun, HttpContent content) {
         if (body.size() + content.content().readableBytes() > asked.call.maxAnswer()) {
             request = null;
             asked.fail("the answer is longer than " + asked.call.maxAnswer() + " bytes");
@@ -125,7 +125,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
         body.write(bytes, 0, bytes.length);
         if (content instanceof LastHttpContent) {
             request = null;
-            var answered = new HttpCalls.Answered(begun.status().code(), begun.headers(), body.toByteString());
+            var answered = new PeerHttpClient.Response(begun.status().code(), begun.headers(), body.toByteString());
             usedBefore = true;
             if (HttpUtil.isKeepAlive(begun)) {
                 pool.free(this);
@@ -179,7 +179,7 @@ final class CallConnection extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         broken = cause instanceof DecoderException && cause.getCause() instanceof SSLException refused
-                ? Reasons.of(refused)
+                ? HandshakeErrors.of(refused)
                 : "read tcp " + authority + ": " + cause.getMessage();
         close(); // the request learns of it when the connection is gone
     }

@@ -1,6 +1,6 @@
 package dev.cetera.peer.client;
 
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TlsException;
@@ -47,14 +47,14 @@ final class CallPool {
 
     private final EventLoop loop;
     private final Bootstrap bootstrap;
-    private final Transport transport;
+    private final EventLoops eventLoops;
     private final PeerUrl url;
-    private final Lookup lookup;
+    private final AddressResolver addressResolver;
 
     // ---- event loop only ----
     private final ArrayDeque<CallConnection> idle = new ArrayDeque<>();
     private final Set<Channel> open = new HashSet<>();
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
+    private final Queue<PendingRequest> waiting = new ArrayDeque<>();
     /// Connections that are there or on their way.
     private int connections;
 
@@ -64,22 +64,22 @@ final class CallPool {
     private boolean closed;
 
     /// A request that has no answer yet. Confined to the event loop of its pool.
-    static final class Waiting {
-        final HttpCalls.Call call;
-        private final CompletableFuture<HttpCalls.Answered> answer = new CompletableFuture<>();
+    static final class PendingRequest {
+        final PeerHttpClient.Call call;
+        private final CompletableFuture<PeerHttpClient.Response> answer = new CompletableFuture<>();
         private @Nullable Future<?> timer;
         /// Where it was sent.
         private @Nullable CallConnection on;
         /// Whether it may be sent once more: the other side may have closed the connection just then.
         private boolean again = true;
 
-        Waiting(HttpCalls.Call call) {
+        PendingRequest(PeerHttpClient.Call call) {
             this.call = call;
         }
 
-        void answer(HttpCalls.Answered answered) {
+        void answer(PeerHttpClient.Response response) {
             end();
-            answer.complete(answered);
+            answer.complete(response);
         }
 
         void fail(String why) {
@@ -94,16 +94,16 @@ final class CallPool {
         }
     }
 
-    CallPool(Transport transport, ClientTls tls, PeerUrl url, long dialNanos, Lookup lookup) {
-        this.loop = transport.members().next();
-        this.transport = transport;
+    CallPool(EventLoops eventLoops, ClientTls tls, PeerUrl url, long dialNanos, AddressResolver addressResolver) {
+        this.loop = eventLoops.members().next();
+        this.eventLoops = eventLoops;
         this.url = url;
-        this.lookup = lookup;
-        this.bootstrap = Dialer.bootstrap(transport, loop, url, dialNanos).handler(new ChannelInitializer<Channel>() {
+        this.addressResolver = addressResolver;
+        this.bootstrap = Dialer.bootstrap(eventLoops, loop, url, dialNanos).handler(new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel channel) throws TlsException {
                 if (url.isSecure()) {
-                    channel.pipeline().addLast(Dialer.handshake(transport, tls, channel, url));
+                    channel.pipeline().addLast(Dialer.handshake(eventLoops, tls, channel, url));
                 }
                 channel.pipeline()
                         .addLast(
@@ -113,8 +113,8 @@ final class CallPool {
         });
     }
 
-    CompletableFuture<HttpCalls.Answered> ask(HttpCalls.Call call) {
-        var request = new Waiting(call);
+    CompletableFuture<PeerHttpClient.Response> ask(PeerHttpClient.Call call) {
+        var request = new PendingRequest(call);
         try {
             loop.execute(() -> begin(request));
         } catch (RejectedExecutionException stopped) {
@@ -123,7 +123,7 @@ final class CallPool {
         return request.answer;
     }
 
-    private void begin(Waiting request) {
+    private void begin(PendingRequest request) {
         if (closed) {
             request.fail("the member is stopping");
             return;
@@ -132,7 +132,7 @@ final class CallPool {
         place(request);
     }
 
-    private void tooLate(Waiting request) {
+    private void tooLate(PendingRequest request) {
         waiting.remove(request);
         if (request.on != null) {
             request.on.giveUp(); // the answer to it could be taken for the next one's
@@ -141,7 +141,7 @@ final class CallPool {
     }
 
     /// Gives the request a connection, or its place among those that wait for one.
-    private void place(Waiting request) {
+    private void place(PendingRequest request) {
         var free = idle.pollLast();
         if (free != null) {
             send(free, request);
@@ -153,7 +153,7 @@ final class CallPool {
         }
     }
 
-    private static void send(CallConnection connection, Waiting request) {
+    private static void send(CallConnection connection, PendingRequest request) {
         request.on = connection;
         connection.send(request);
     }
@@ -171,7 +171,7 @@ final class CallPool {
         dialing++;
         var host = url.host();
         if (url.isSocketFile()) {
-            dial(new ArrayDeque<>(List.of(transport.file(url.address()))));
+            dial(new ArrayDeque<>(List.of(eventLoops.file(url.address()))));
             return;
         }
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
@@ -181,7 +181,7 @@ final class CallPool {
         // Looking a name up blocks, so it has a thread of its own.
         Thread.ofVirtual().name("resolve-" + host).start(() -> {
             try {
-                var found = lookup.addresses(url);
+                var found = addressResolver.addresses(url);
                 onLoop(() -> dial(found));
             } catch (UnknownHostException unknown) {
                 onLoop(() -> notOpened("dial tcp: lookup " + host + ": no such host"));
@@ -233,7 +233,7 @@ final class CallPool {
         connections--;
         dialing--;
         var first = waiting.poll();
-        var failed = new ArrayList<Waiting>();
+        var failed = new ArrayList<PendingRequest>();
         for (var next = first; next != null; next = open.isEmpty() ? waiting.poll() : null) {
             failed.add(next);
         }
@@ -272,7 +272,7 @@ final class CallPool {
     }
 
     /// The connection broke before anything of an answer had come.
-    void unanswered(Waiting request, boolean usedBefore, String why) {
+    void unanswered(PendingRequest request, boolean usedBefore, String why) {
         request.on = null;
         if (usedBefore && request.again && !closed) {
             request.again = false;

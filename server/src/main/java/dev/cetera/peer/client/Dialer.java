@@ -1,9 +1,9 @@
 package dev.cetera.peer.client;
 
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
-import dev.cetera.tls.Reasons;
+import dev.cetera.tls.HandshakeErrors;
 import dev.cetera.tls.TlsException;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -37,18 +37,23 @@ public final class Dialer {
     /// As in etcd. Who waits for a long answer notices by it that the other member's machine is gone.
     private static final int PROBE_SECONDS = 30;
 
-    private final Transport transport;
+    private final EventLoops eventLoops;
     private final ClientTls tls;
     private final long timeoutNanos;
-    private final Lookup lookup;
+    private final AddressResolver addressResolver;
     private final Executor lookups;
 
     /// @param lookups runs what may wait for the resolver
-    public Dialer(Transport transport, ClientTls tls, long timeoutNanos, Lookup lookup, Executor lookups) {
-        this.transport = transport;
+    public Dialer(
+            EventLoops eventLoops,
+            ClientTls tls,
+            long timeoutNanos,
+            AddressResolver addressResolver,
+            Executor lookups) {
+        this.eventLoops = eventLoops;
         this.tls = tls;
         this.timeoutNanos = timeoutNanos;
-        this.lookup = lookup;
+        this.addressResolver = addressResolver;
         this.lookups = lookups;
     }
 
@@ -61,7 +66,7 @@ public final class Dialer {
         Promise<Channel> opened = loop.newPromise();
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(url.host());
         if (url.isSocketFile()) {
-            connect(loop, url, new ArrayDeque<>(List.of(transport.file(url.address()))), setup, opened);
+            connect(loop, url, new ArrayDeque<>(List.of(eventLoops.file(url.address()))), setup, opened);
         } else if (literal != null) {
             connect(loop, url, addresses(literal, url.port()), setup, opened);
         } else {
@@ -84,7 +89,7 @@ public final class Dialer {
 
     private void lookUp(EventLoop loop, PeerUrl url, Consumer<Channel> setup, Promise<Channel> opened) {
         try {
-            var found = lookup.addresses(url);
+            var found = addressResolver.addresses(url);
             loop.execute(() -> connect(loop, url, found, setup, opened));
         } catch (UnknownHostException unknown) {
             opened.tryFailure(new PeerException("dial tcp: lookup " + url.host() + ": no such host", unknown));
@@ -99,12 +104,12 @@ public final class Dialer {
             Consumer<Channel> setup,
             Promise<Channel> opened) {
         var address = addresses.remove();
-        var connecting = bootstrap(transport, loop, url, timeoutNanos)
+        var connecting = bootstrap(eventLoops, loop, url, timeoutNanos)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) throws TlsException {
                         if (url.isSecure()) {
-                            channel.pipeline().addLast(handshake(transport, tls, channel, url));
+                            channel.pipeline().addLast(handshake(eventLoops, tls, channel, url));
                         } else {
                             setup.accept(channel);
                         }
@@ -126,23 +131,24 @@ public final class Dialer {
     }
 
     /// What all connections to other members have in common.
-    public static Bootstrap bootstrap(Transport transport, EventLoop loop, PeerUrl url, long timeoutNanos) {
+    public static Bootstrap bootstrap(EventLoops eventLoops, EventLoop loop, PeerUrl url, long timeoutNanos) {
         var bootstrap = new Bootstrap().group(loop).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
                 TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
         if (url.isSocketFile()) {
-            return bootstrap.channel(transport.outgoingFileType());
+            return bootstrap.channel(eventLoops.outgoingFileType());
         }
-        Transport.probing().forEach(option -> bootstrap.option(option, PROBE_SECONDS));
+        EventLoops.probing().forEach(option -> bootstrap.option(option, PROBE_SECONDS));
         return bootstrap
-                .channel(transport.outgoingType())
+                .channel(eventLoops.outgoingType())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
     }
 
     /// The first handler of a connection by TLS.
-    static ChannelHandler handshake(Transport transport, ClientTls tls, Channel channel, PeerUrl url)
+    static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
-        return tls.newHandler(channel.alloc(), transport.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);
+        return tls.newHandler(
+                channel.alloc(), eventLoops.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);
     }
 
     private static void finish(
@@ -157,7 +163,7 @@ public final class Dialer {
                 setup.accept(channel);
                 hand(channel, opened);
             } else {
-                opened.tryFailure(new PeerException(Reasons.of(done.cause()), done.cause()));
+                opened.tryFailure(new PeerException(HandshakeErrors.of(done.cause()), done.cause()));
                 var _ = channel.close();
             }
         });

@@ -31,7 +31,7 @@ public final class AppendFrameReader implements FrameReader {
 
     private final long local;
     private final long remote;
-    private final Piece piece = new Piece();
+    private final FrameAccumulator frameAccumulator = new FrameAccumulator();
     private Expected expected = Expected.TYPE;
 
     private long term;
@@ -44,12 +44,12 @@ public final class AppendFrameReader implements FrameReader {
     public AppendFrameReader(long local, long remote) {
         this.local = local;
         this.remote = remote;
-        piece.expect(1);
+        frameAccumulator.expect(1);
     }
 
     @Override
     public void read(ByteBuf in, Consumer<Decoded> each) throws MalformedException {
-        while (piece.take(in)) {
+        while (frameAccumulator.take(in)) {
             var decoded = step();
             if (decoded != null) {
                 each.accept(decoded);
@@ -61,19 +61,20 @@ public final class AppendFrameReader implements FrameReader {
     private @Nullable Decoded step() throws MalformedException {
         switch (expected) {
             case TYPE -> {
-                return type(piece.bytes()[0]);
+                return type(frameAccumulator.bytes()[0]);
             }
-            case COUNT -> count(piece.number());
-            case ENTRY_SIZE -> expect(Expected.ENTRY, bounded(piece.number()));
+            case COUNT -> count(frameAccumulator.number());
+            case ENTRY_SIZE -> expect(Expected.ENTRY, bounded(frameAccumulator.number()));
             case ENTRY -> {
-                entries.add(RaftCodec.readEntry(new ProtoReader("Entry", piece.bytes(), 0, piece.length())));
+                entries.add(RaftCodec.readEntry(
+                        new ProtoReader("Entry", frameAccumulator.bytes(), 0, frameAccumulator.length())));
                 missing--;
                 expectEntry();
             }
             case COMMIT -> {
-                return append(piece.number());
+                return append(frameAccumulator.number());
             }
-            case MESSAGE_SIZE -> expect(Expected.MESSAGE, bounded(piece.number()));
+            case MESSAGE_SIZE -> expect(Expected.MESSAGE, bounded(frameAccumulator.number()));
             case MESSAGE -> {
                 return full();
             }
@@ -125,12 +126,12 @@ public final class AppendFrameReader implements FrameReader {
         entries = new ArrayList<>();
         index = append.lastIndex();
         expect(Expected.TYPE, 1);
-        return new Decoded.Said(append);
+        return new Decoded.RaftMessage(append);
     }
 
     private Decoded full() throws MalformedException {
-        var decoded = MessageCodec.decode(piece.bytes(), 0, piece.length());
-        if (!(decoded instanceof Decoded.Said(Message.Append append))) {
+        var decoded = MessageCodec.decode(frameAccumulator.bytes(), 0, frameAccumulator.length());
+        if (!(decoded instanceof Decoded.RaftMessage(Message.Append append))) {
             throw new MalformedException("another message than an append in msgappv2 stream");
         }
         term = append.term();
@@ -141,7 +142,7 @@ public final class AppendFrameReader implements FrameReader {
 
     private void expect(Expected next, int length) {
         expected = next;
-        piece.expect(length);
+        frameAccumulator.expect(length);
     }
 
     private int bounded(long size) throws MalformedException {

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads what [MessageFrameWriter] writes.
 public final class MessageFrameReader implements FrameReader {
-    private final Piece piece = new Piece();
+    private final FrameAccumulator frameAccumulator = new FrameAccumulator();
     private boolean inMessage;
     private int messageLength;
 
     public MessageFrameReader() {
-        piece.expect(Long.BYTES);
+        frameAccumulator.expect(Long.BYTES);
     }
 
     @Override
@@ -26,19 +26,19 @@ public final class MessageFrameReader implements FrameReader {
 
     /// The next message once it is complete, and not a byte more; null when `in` ends before that.
     public @Nullable Decoded next(ByteBuf in) throws MalformedException {
-        while (piece.take(in)) {
+        while (frameAccumulator.take(in)) {
             if (inMessage) {
-                messageLength = piece.length();
-                var decoded = MessageCodec.decode(piece.bytes(), 0, messageLength);
+                messageLength = frameAccumulator.length();
+                var decoded = MessageCodec.decode(frameAccumulator.bytes(), 0, messageLength);
                 inMessage = false;
-                piece.expect(Long.BYTES);
+                frameAccumulator.expect(Long.BYTES);
                 return decoded;
             }
-            long length = piece.number();
+            long length = frameAccumulator.number();
             if (length < 0 || length > MAX_FRAME) {
                 throw new MalformedException("rafthttp: error limit exceeded");
             }
-            piece.expect((int) length);
+            frameAccumulator.expect((int) length);
             inMessage = true;
         }
         return null;

@@ -28,7 +28,7 @@ final class KeptConnection {
         /// The other side's word for it.
         ///
         /// @param clusterId as it says itself; may be empty
-        record Answered(int status, String clusterId, String body) implements Outcome {}
+        record Response(int status, String clusterId, String body) implements Outcome {}
 
         record Failed(String why) implements Outcome {}
     }
@@ -90,7 +90,7 @@ final class KeptConnection {
         opened.pipeline()
                 .addLast(new HttpClientCodec())
                 .addLast(new HttpObjectAggregator(MAX_ANSWER, true))
-                .addLast(new Answers());
+                .addLast(new ResponseHandler());
     }
 
     private void write(Channel open, FullHttpRequest request) {
@@ -136,7 +136,7 @@ final class KeptConnection {
         finish(new Outcome.Failed("stopped"));
     }
 
-    private final class Answers extends SimpleChannelInboundHandler<FullHttpResponse> {
+    private final class ResponseHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpResponse response) {
             if (!ctx.channel().equals(channel)) {
@@ -150,9 +150,9 @@ final class KeptConnection {
             if (!HttpUtil.isKeepAlive(response)) {
                 disconnect();
             }
-            var clusterId = response.headers().get(Requests.CLUSTER_ID, "");
+            var clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
             var body = response.content().toString(StandardCharsets.UTF_8);
-            finish(new Outcome.Answered(response.status().code(), clusterId, body));
+            finish(new Outcome.Response(response.status().code(), clusterId, body));
         }
 
         @Override

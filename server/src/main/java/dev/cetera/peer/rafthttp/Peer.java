@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /// it, everything after that is confined to event loops.
 final class Peer {
     private final long id;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private final PeerStatus status;
     private final UrlPicker picker;
@@ -24,7 +24,7 @@ final class Peer {
     private final List<Prober> probers;
 
     /// @param loop of all connections that are opened to it
-    Peer(long id, List<PeerUrl> urls, Surroundings around, EventLoop loop) {
+    Peer(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
         this.id = id;
         this.around = around;
         this.loop = loop;
@@ -32,10 +32,10 @@ final class Peer {
         status = new PeerStatus(id, around.time(), around.log());
         picker = new UrlPicker(urls);
         pipeline = new Pipeline(id, status, picker, around, loop);
-        appends = new StreamWriter(id, StreamKind.APPEND, status, around);
-        messages = new StreamWriter(id, StreamKind.MESSAGE, status, around);
-        appendReader = new StreamReader(id, StreamKind.APPEND, status, picker, around, loop);
-        messageReader = new StreamReader(id, StreamKind.MESSAGE, status, picker, around, loop);
+        appends = new StreamWriter(id, StreamType.APPEND, status, around);
+        messages = new StreamWriter(id, StreamType.MESSAGE, status, around);
+        appendReader = new StreamReader(id, StreamType.APPEND, status, picker, around, loop);
+        messageReader = new StreamReader(id, StreamType.MESSAGE, status, picker, around, loop);
         snapshots = new SnapshotSender(id, status, picker, around, loop);
         probers = List.of(
                 new Prober(id, "ROUND_TRIPPER_SNAPSHOT", picker, around, loop),
@@ -50,17 +50,18 @@ final class Peer {
 
     /// Puts a message into the queue of one channel, or drops it. Nothing is written before [#wake].
     void send(Message message) {
-        var channel = StreamKind.APPEND.buffer;
-        var offered = message instanceof Message.Append ? appends.offer(message) : StreamWriter.Offered.DETACHED;
-        if (offered == StreamWriter.Offered.DETACHED) {
-            channel = StreamKind.MESSAGE.buffer;
-            offered = messages.offer(message);
+        var channel = StreamType.APPEND.buffer;
+        var offerResult =
+                message instanceof Message.Append ? appends.offer(message) : StreamWriter.OfferResult.DETACHED;
+        if (offerResult == StreamWriter.OfferResult.DETACHED) {
+            channel = StreamType.MESSAGE.buffer;
+            offerResult = messages.offer(message);
         }
-        if (offered == StreamWriter.Offered.DETACHED) {
+        if (offerResult == StreamWriter.OfferResult.DETACHED) {
             channel = Pipeline.SHOWN;
-            offered = pipeline.offer(message) ? StreamWriter.Offered.TAKEN : StreamWriter.Offered.FULL;
+            offerResult = pipeline.offer(message) ? StreamWriter.OfferResult.TAKEN : StreamWriter.OfferResult.FULL;
         }
-        if (offered == StreamWriter.Offered.FULL) {
+        if (offerResult == StreamWriter.OfferResult.FULL) {
             dropped(channel);
         }
     }
@@ -87,8 +88,8 @@ final class Peer {
     }
 
     /// The other side's request for a stream was accepted; on that connection's event loop.
-    void attach(StreamKind kind, ServedStream stream) {
-        (kind == StreamKind.APPEND ? appends : messages).attach(stream);
+    void attach(StreamType kind, OutgoingStream stream) {
+        (kind == StreamType.APPEND ? appends : messages).attach(stream);
     }
 
     List<PeerUrl> urls() {
@@ -101,8 +102,8 @@ final class Peer {
     }
 
     /// Whether the other side reads this stream now.
-    boolean serves(StreamKind kind) {
-        return (kind == StreamKind.APPEND ? appends : messages).isAttached();
+    boolean serves(StreamType kind) {
+        return (kind == StreamType.APPEND ? appends : messages).isAttached();
     }
 
     OptionalLong activeSince() {

@@ -1,20 +1,20 @@
 package dev.cetera.peer.rafthttp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import java.util.OptionalLong;
 
 /// Whether another member can be reached: yes from the first success of any channel, no from the first failure
 /// of any. Guarded by itself.
 final class PeerStatus {
     private final String shown;
-    private final Time time;
-    private final MergedLog log;
+    private final TimeSource time;
+    private final MergeLogger log;
 
     @GuardedBy("this")
     private OptionalLong since = OptionalLong.empty();
 
-    PeerStatus(long id, Time time, MergedLog log) {
+    PeerStatus(long id, TimeSource time, MergeLogger log) {
         this.shown = Long.toHexString(id);
         this.time = time;
         this.log = log;

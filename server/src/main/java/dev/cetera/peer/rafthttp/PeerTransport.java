@@ -3,11 +3,11 @@ package dev.cetera.peer.rafthttp;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
-import dev.cetera.loop.Time;
-import dev.cetera.net.Transport;
-import dev.cetera.node.spi.Inbound;
-import dev.cetera.node.spi.Link;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.OutgoingSnapshot;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.raft.Message;
@@ -35,24 +35,24 @@ import org.jspecify.annotations.Nullable;
 /// are dropped, and requests are answered with 503.
 ///
 /// Shared: any thread may call any method, and none blocks but [#close].
-public final class PeerTransport implements Link, AutoCloseable {
+public final class PeerTransport implements RaftTransport, AutoCloseable {
     /// Whoever knows the cluster's id can be a remote; there is no use for many.
     private static final int MAX_REMOTES = 64;
 
     private static final long STOP_SECONDS = 2;
 
-    private final Transport transport;
+    private final EventLoops eventLoops;
     private final ClientTls tls;
     private final PeerOptions options;
-    private final PeerMeters meters;
-    private final Time time;
-    private final MergedLog log;
-    private final MergedLog serverLog;
+    private final TransportMetrics meters;
+    private final TimeSource time;
+    private final MergeLogger log;
+    private final MergeLogger serverLog;
     private final ExecutorService files;
     private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
     private final Map<Long, Remote> remotes = new ConcurrentHashMap<>();
-    private final Serving serving;
-    private volatile @Nullable Surroundings around;
+    private final HandlerContext context;
+    private volatile @Nullable PeerContext around;
 
     @GuardedBy("this")
     private @Nullable Membership membersBefore;
@@ -66,26 +66,27 @@ public final class PeerTransport implements Link, AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    /// @param transport whose event loops carry all connections; closed by its owner, after this one
+    /// @param eventLoops whose event loops carry all connections; closed by its owner, after this one
     /// @param tls       for connections to members whose URLs are `https` or `unixs`
-    public PeerTransport(Transport transport, ClientTls tls, PeerOptions options, PeerMeters meters, Time time) {
-        this.transport = transport;
+    public PeerTransport(
+            EventLoops eventLoops, ClientTls tls, PeerOptions options, TransportMetrics meters, TimeSource time) {
+        this.eventLoops = eventLoops;
         this.tls = tls;
         this.options = options;
         this.meters = meters;
         this.time = time;
-        log = new MergedLog("rafthttp", time);
-        serverLog = new MergedLog("etcdserver", time);
+        log = new MergeLogger("rafthttp", time);
+        serverLog = new MergeLogger("etcdserver", time);
         files = Executors.newCachedThreadPool(new DefaultThreadFactory("peer-file", true));
-        serving = new Serving(this);
+        context = new HandlerContext(this);
     }
 
     /// Opens the connections to all members and takes theirs. Called once.
-    public synchronized void start(Inbound inbound) {
-        var incoming = new Incoming(inbound, log, serverLog, meters);
-        var dialer = new Dialer(transport, tls, options.dialNanos(), InetAddress::getAllByName, files);
-        around = new Surroundings(inbound, options, meters, time, log, dialer, incoming, files);
-        summaries = transport
+    public synchronized void start(RaftReceiver receiver) {
+        var messageReceiver = new MessageReceiver(receiver, log, serverLog, meters);
+        var dialer = new Dialer(eventLoops, tls, options.dialNanos(), InetAddress::getAllByName, files);
+        around = new PeerContext(receiver, options, meters, time, log, dialer, messageReceiver, files);
+        summaries = eventLoops
                 .members()
                 .next()
                 .scheduleAtFixedRate(
@@ -110,7 +111,7 @@ public final class PeerTransport implements Link, AutoCloseable {
     ///
     /// [HttpServerCodec]: io.netty.handler.codec.http.HttpServerCodec
     public ChannelHandler newHandler() {
-        return new RaftHandler(serving, options.silenceNanos());
+        return new RaftHandler(context, options.silenceNanos());
     }
 
     @Override
@@ -193,7 +194,7 @@ public final class PeerTransport implements Link, AutoCloseable {
     }
 
     @GuardedBy("this")
-    private void add(Member member, Surroundings known) {
+    private void add(Member member, PeerContext known) {
         var shown = Long.toHexString(member.id());
         List<PeerUrl> urls = new ArrayList<>();
         var parsed = PeerUrl.parseAll(member.peerUrls());
@@ -206,7 +207,7 @@ public final class PeerTransport implements Link, AutoCloseable {
         if (peer == null) {
             peers.put(
                     member.id(),
-                    new Peer(member.id(), urls, known, transport.members().next()));
+                    new Peer(member.id(), urls, known, eventLoops.members().next()));
             log.info("added peer " + shown);
         } else if (!peer.urls().equals(urls)) {
             peer.update(urls);
@@ -246,7 +247,7 @@ public final class PeerTransport implements Link, AutoCloseable {
         } else if (remotes.size() == MAX_REMOTES) {
             log.merged("refused another remote beside " + MAX_REMOTES);
         } else {
-            remotes.put(id, new Remote(id, urls, known, transport.members().next()));
+            remotes.put(id, new Remote(id, urls, known, eventLoops.members().next()));
         }
     }
 
@@ -263,7 +264,7 @@ public final class PeerTransport implements Link, AutoCloseable {
 
     /// Null before [#start] and after [#close].
     @Nullable
-    Surroundings around() {
+    PeerContext around() {
         return around;
     }
 

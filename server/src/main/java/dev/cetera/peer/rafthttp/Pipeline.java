@@ -26,7 +26,7 @@ final class Pipeline {
     private final long peer;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
@@ -35,7 +35,7 @@ final class Pipeline {
     private final List<KeptConnection> connections = new ArrayList<>();
     private final Deque<KeptConnection> free = new ArrayDeque<>();
 
-    Pipeline(long peer, PeerStatus status, UrlPicker picker, Surroundings around, EventLoop loop) {
+    Pipeline(long peer, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
         this.status = status;
         this.picker = picker;
@@ -89,8 +89,8 @@ final class Pipeline {
             free.push(connection);
             var failure = switch (outcome) {
                 case KeptConnection.Outcome.Failed(String why) -> why;
-                case KeptConnection.Outcome.Answered answered ->
-                    PostAnswer.failure(answered, url, Requests.POST_PATH, peer, around);
+                case KeptConnection.Outcome.Response response ->
+                    PostResponse.failure(response, url, RequestFactory.POST_PATH, peer, around);
             };
             if (failure == null) {
                 status.activate();
@@ -107,7 +107,7 @@ final class Pipeline {
         status.deactivate(SHOWN, "write", why);
         around.meters().sendFailed(peer);
         around.inbound().unreachable(peer);
-        if (why.equals(PostAnswer.REMOVED)) {
+        if (why.equals(PostResponse.REMOVED)) {
             around.inbound().removed();
         }
     }

@@ -25,7 +25,7 @@ final class Prober {
     private final long peer;
     private final String name;
     private final UrlPicker picker;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private final KeptConnection connection;
     private @Nullable Future<?> probes;
@@ -38,7 +38,7 @@ final class Prober {
     private long clockDifferenceNanos;
 
     /// @param name as etcd's log lines have it
-    Prober(long peer, String name, UrlPicker picker, Surroundings around, EventLoop loop) {
+    Prober(long peer, String name, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
         this.name = name;
         this.picker = new UrlPicker(picker.urls());
@@ -69,8 +69,8 @@ final class Prober {
             asking = false;
             failure = switch (outcome) {
                 case KeptConnection.Outcome.Failed(String why) -> why;
-                case KeptConnection.Outcome.Answered answered ->
-                    read(answered, around.time().nanos() - start);
+                case KeptConnection.Outcome.Response response ->
+                    read(response, around.time().nanos() - start);
             };
             healthy = failure.equals("<nil>");
             if (!healthy) {
@@ -80,12 +80,12 @@ final class Prober {
     }
 
     /// `<nil>` when the answer is good, as etcd prints no error.
-    private String read(KeptConnection.Outcome.Answered answered, long tookNanos) {
-        if (answered.status() != 200) {
-            return "got unexpected HTTP status code " + answered.status();
+    private String read(KeptConnection.Outcome.Response response, long tookNanos) {
+        if (response.status() != 200) {
+            return "got unexpected HTTP status code " + response.status();
         }
         try {
-            var health = JsonParser.parseString(answered.body()).getAsJsonObject();
+            var health = JsonParser.parseString(response.body()).getAsJsonObject();
             if (!health.has("OK") || !health.has("Now") || !health.get("OK").getAsBoolean()) {
                 return "not OK";
             }

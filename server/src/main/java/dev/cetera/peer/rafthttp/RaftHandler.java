@@ -1,6 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
-import dev.cetera.http.AnswerParts;
+import dev.cetera.http.ResponseParts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 /// It also closes connections on which nothing moves: one whose client should send, and one whose client
 /// should read. Confined to the connection's event loop.
 final class RaftHandler extends ChannelDuplexHandler {
-    private final Serving serving;
+    private final HandlerContext context;
     private final long silenceNanos;
 
     /// The one that is being received or answered, and its answer.
     private @Nullable Exchange exchange;
 
-    private @Nullable Answer answer;
+    private @Nullable Responder responder;
 
     /// The parts of a request go to the handlers behind this one.
     private boolean passing;
@@ -39,8 +39,8 @@ final class RaftHandler extends ChannelDuplexHandler {
     /// What the socket had taken of a message when it was last asked.
     private long taken;
 
-    RaftHandler(Serving serving, long silenceNanos) {
-        this.serving = serving;
+    RaftHandler(HandlerContext context, long silenceNanos) {
+        this.context = context;
         this.silenceNanos = silenceNanos;
     }
 
@@ -72,7 +72,7 @@ final class RaftHandler extends ChannelDuplexHandler {
 
     private void content(HttpContent content) {
         var to = exchange;
-        var of = answer;
+        var of = responder;
         if (to == null || of == null) {
             return;
         }
@@ -92,19 +92,19 @@ final class RaftHandler extends ChannelDuplexHandler {
 
     private void begin(ChannelHandlerContext ctx, HttpRequest request) {
         var path = path(request);
-        boolean raft = path.equals(Requests.POST_PATH)
-                || path.equals(Requests.SNAPSHOT_PATH)
-                || path.equals(Requests.PROBING_PATH)
-                || path.startsWith(Requests.STREAM_PATH);
+        boolean raft = path.equals(RequestFactory.POST_PATH)
+                || path.equals(RequestFactory.SNAPSHOT_PATH)
+                || path.equals(RequestFactory.PROBING_PATH)
+                || path.startsWith(RequestFactory.STREAM_PATH);
         if (request.decoderResult().isFailure() || !raft) {
             passing = true;
             passed++;
         } else if (passed > 0 || exchange != null) {
             var _ = ctx.close(); // none of ours does that
         } else {
-            var of = new Answer(ctx, request, () -> exchange = null);
-            answer = of;
-            exchange = new Acceptance(serving, of).begin(request, path);
+            var of = new Responder(ctx, request, () -> exchange = null);
+            responder = of;
+            exchange = new RequestDispatcher(context, of).begin(request, path);
         }
     }
 
@@ -115,7 +115,7 @@ final class RaftHandler extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        if (AnswerParts.isEnd(message) && passed > 0) {
+        if (ResponseParts.isEnd(message) && passed > 0) {
             passed--;
         }
         var _ = ctx.write(message, promise);
@@ -127,7 +127,7 @@ final class RaftHandler extends ChannelDuplexHandler {
             ctx.fireUserEventTriggered(event);
             return;
         }
-        boolean between = passed == 0 && (exchange == null || answer == null || !answer.isRequestEnded());
+        boolean between = passed == 0 && (exchange == null || responder == null || !responder.isRequestEnded());
         boolean waiting = ctx.channel().config().isAutoRead() && (passing || between);
         boolean silent = switch (idle.state()) {
             case WRITER_IDLE -> isStuck(ctx.channel(), idle);

@@ -9,12 +9,12 @@ import java.util.List;
 /// single posts. Shared.
 final class Remote {
     private final long id;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private final PeerStatus status;
     private final Pipeline pipeline;
 
-    Remote(long id, List<PeerUrl> urls, Surroundings around, EventLoop loop) {
+    Remote(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
         this.id = id;
         this.around = around;
         this.loop = loop;

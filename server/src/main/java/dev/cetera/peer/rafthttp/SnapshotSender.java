@@ -21,13 +21,13 @@ final class SnapshotSender {
     private final long peer;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private final AtomicBoolean busy = new AtomicBoolean();
-    private volatile @Nullable Upload upload;
+    private volatile @Nullable SnapshotUpload snapshotUpload;
     private volatile boolean closed;
 
-    SnapshotSender(long peer, PeerStatus status, UrlPicker picker, Surroundings around, EventLoop loop) {
+    SnapshotSender(long peer, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
         this.status = status;
         this.picker = picker;
@@ -72,7 +72,7 @@ final class SnapshotSender {
         long total = messageSize + snapshot.database().size();
         around.log()
                 .info("start to send database snapshot [index: " + index + ", to " + shown() + ", size "
-                        + Shown.bytes(total) + "]...");
+                        + ByteSizes.bytes(total) + "]...");
         var url = picker.pick();
         var failure = post(url, snapshot, messageSize);
         closeSource(snapshot);
@@ -87,7 +87,7 @@ final class SnapshotSender {
         around.log()
                 .warning("database snapshot [index: " + index + ", to: " + shown() + "] failed to be sent out ("
                         + failure + ")");
-        if (failure.equals(PostAnswer.REMOVED)) {
+        if (failure.equals(PostResponse.REMOVED)) {
             around.inbound().removed();
         }
         if (url != null) {
@@ -104,8 +104,8 @@ final class SnapshotSender {
         if (url == null) {
             return "no usable peer URL";
         }
-        var sending = new Upload(around, loop);
-        upload = sending;
+        var sending = new SnapshotUpload(around, loop);
+        snapshotUpload = sending;
         try {
             if (closed) {
                 return "stopped";
@@ -122,7 +122,7 @@ final class SnapshotSender {
                         + snapshot.database().size();
             }
             around.log().info("wrote database snapshot out [total bytes: " + bytes + "]");
-            return PostAnswer.failure(sending.finish(bytes), url, Requests.SNAPSHOT_PATH, peer, around);
+            return PostResponse.failure(sending.finish(bytes), url, RequestFactory.SNAPSHOT_PATH, peer, around);
         } catch (PeerException failed) {
             return String.valueOf(failed.getMessage());
         } catch (IOException failed) {
@@ -134,12 +134,12 @@ final class SnapshotSender {
             // The other member is sent nothing until raft has been told how this ended.
             return String.valueOf(broken);
         } finally {
-            upload = null;
+            snapshotUpload = null;
             sending.close();
         }
     }
 
-    private static ByteBuf messageHead(Upload sending, Message.InstallSnapshot message, int size) {
+    private static ByteBuf messageHead(SnapshotUpload sending, Message.InstallSnapshot message, int size) {
         var head = sending.allocate(Long.BYTES + size);
         head.writeLong(size);
         MessageFrameWriter.writeBare(message, size, head);
@@ -156,7 +156,7 @@ final class SnapshotSender {
 
     void close() {
         closed = true;
-        var sending = upload;
+        var sending = snapshotUpload;
         if (sending != null) {
             sending.close();
         }

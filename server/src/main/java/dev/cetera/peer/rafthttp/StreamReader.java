@@ -28,15 +28,15 @@ final class StreamReader {
     private static final int MAX_REFUSAL = 4096;
 
     private final long peer;
-    private final StreamKind kind;
+    private final StreamType kind;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final Surroundings around;
+    private final PeerContext around;
     private final EventLoop loop;
     private @Nullable Attempt current;
     private boolean closed;
 
-    StreamReader(long peer, StreamKind kind, PeerStatus status, UrlPicker picker, Surroundings around, EventLoop loop) {
+    StreamReader(long peer, StreamType kind, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
         this.kind = kind;
         this.status = status;
@@ -147,13 +147,13 @@ final class StreamReader {
                 notDialed("malformed HTTP response");
                 return;
             }
-            var version = ServerVersion.parse(response.headers().get(Requests.SERVER_VERSION, "2.0.0"));
+            var version = ServerVersion.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
             if (version == null || !version.hasStreams()) {
                 unsupported();
                 return;
             }
             answered = response.status().code();
-            clusterId = response.headers().get(Requests.CLUSTER_ID, "");
+            clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
             if (answered == 200) {
                 frames = kind.reader(around.inbound().memberId(), peer);
                 status.activate();
@@ -194,7 +194,7 @@ final class StreamReader {
         }
 
         private void take(Decoded decoded) {
-            if (around.incoming().fromStream(decoded, peer) == Incoming.Outcome.NOT_TAKEN && status.isActive()) {
+            if (around.incoming().fromStream(decoded, peer) == MessageReceiver.Outcome.NOT_TAKEN && status.isActive()) {
                 around.log()
                         .merged("dropped internal raft message from " + shown()
                                 + " since receiving buffer is full (overloaded network)");
@@ -204,15 +204,15 @@ final class StreamReader {
         private void refused() {
             switch (answered) {
                 case 410 -> {
-                    notDialed(PostAnswer.REMOVED);
+                    notDialed(PostResponse.REMOVED);
                     around.inbound().removed();
                 }
                 case 404 ->
                     notDialed("peer " + shown() + " failed to find local node "
                             + Long.toHexString(around.inbound().memberId()));
                 case 412 -> {
-                    var answer = new KeptConnection.Outcome.Answered(412, clusterId, refusal.toString());
-                    notDialed(PostAnswer.precondition(answer, peer, around, "peer"));
+                    var answer = new KeptConnection.Outcome.Response(412, clusterId, refusal.toString());
+                    notDialed(PostResponse.precondition(answer, peer, around, "peer"));
                 }
                 default -> notDialed("unhandled http status " + answered);
             }

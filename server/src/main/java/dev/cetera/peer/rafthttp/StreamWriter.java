@@ -9,23 +9,23 @@ import org.jspecify.annotations.Nullable;
 /// the request is set under the lock and read by anybody.
 final class StreamWriter {
     private final long peer;
-    private final StreamKind kind;
+    private final StreamType kind;
     private final PeerStatus status;
-    private final Surroundings around;
-    private volatile @Nullable ServedStream served;
+    private final PeerContext around;
+    private volatile @Nullable OutgoingStream served;
 
     @GuardedBy("this")
     private boolean closed;
 
     /// What became of an offered message.
-    enum Offered {
+    enum OfferResult {
         TAKEN,
         FULL,
         /// Nobody reads this stream.
         DETACHED
     }
 
-    StreamWriter(long peer, StreamKind kind, PeerStatus status, Surroundings around) {
+    StreamWriter(long peer, StreamType kind, PeerStatus status, PeerContext around) {
         this.peer = peer;
         this.kind = kind;
         this.status = status;
@@ -35,8 +35,8 @@ final class StreamWriter {
 
     /// Takes over a request that was answered with 200, on its connection's event loop. The one before is
     /// closed: its reader has given it up, or is somebody else with the same name.
-    void attach(ServedStream stream) {
-        ServedStream before;
+    void attach(OutgoingStream stream) {
+        OutgoingStream before;
         synchronized (this) {
             if (closed) {
                 stream.close();
@@ -57,7 +57,7 @@ final class StreamWriter {
                 .merged(
                         LogLevel.INFO,
                         "established a TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)");
-        stream.start(new ServedStream.Sink() {
+        stream.start(new OutgoingStream.Sink() {
             @Override
             public void written(long bytes) {
                 around.meters().sent(peer, bytes);
@@ -74,7 +74,7 @@ final class StreamWriter {
         return served != null;
     }
 
-    private void detach(ServedStream stream, String why) {
+    private void detach(OutgoingStream stream, String why) {
         synchronized (this) {
             if (served != stream) {
                 return;
@@ -87,19 +87,19 @@ final class StreamWriter {
     }
 
     /// What waits in it is lost.
-    private void giveUp(ServedStream stream) {
+    private void giveUp(OutgoingStream stream) {
         if (stream.hasQueued()) {
             around.inbound().unreachable(peer);
         }
     }
 
     /// Nothing is written before [#wake].
-    Offered offer(Message message) {
+    OfferResult offer(Message message) {
         var stream = served;
         if (stream == null) {
-            return Offered.DETACHED;
+            return OfferResult.DETACHED;
         }
-        return stream.offer(message) ? Offered.TAKEN : Offered.FULL;
+        return stream.offer(message) ? OfferResult.TAKEN : OfferResult.FULL;
     }
 
     void wake() {
@@ -110,7 +110,7 @@ final class StreamWriter {
     }
 
     void close() {
-        @Nullable ServedStream last;
+        @Nullable OutgoingStream last;
         synchronized (this) {
             closed = true;
             last = served;

@@ -12,10 +12,10 @@ import dev.cetera.api.v3electionpb.ProclaimRequest;
 import dev.cetera.api.v3electionpb.ProclaimResponse;
 import dev.cetera.api.v3electionpb.ResignRequest;
 import dev.cetera.api.v3electionpb.ResignResponse;
-import dev.cetera.rpc.concurrency.Candidacy.Existing;
-import dev.cetera.rpc.concurrency.Candidacy.Wish;
-import dev.cetera.rpc.concurrency.Candidacy.Won;
-import dev.cetera.rpc.concurrency.Inner.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
+import dev.cetera.rpc.concurrency.QueueWaiter.Acquired;
+import dev.cetera.rpc.concurrency.QueueWaiter.Existing;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -28,84 +28,91 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-        var calls = Inner.current();
-        var client = new Client<>(observer);
+        var calls = InProcessClient.current();
+        var pendingCall = new PendingCall<>(observer);
         calls.lease(
                 request.getLease(),
                 new Outcome<>(
                         lease -> {
-                            var wish = new Wish(
+                            var acquireRequest = new AcquireRequest(
                                     request.getName(),
                                     lease,
                                     request.getLease() != 0,
                                     request.getValue(),
                                     Existing.REPLACE,
                                     NOT_LEADER);
-                            client.stands(new Candidacy(
+                            pendingCall.stands(new QueueWaiter(
                                     calls,
-                                    wish,
-                                    new Outcome<>(won -> client.answer(elected(wish, won)), client::refuse)));
+                                    acquireRequest,
+                                    new Outcome<>(
+                                            acquired -> pendingCall.answer(elected(acquireRequest, acquired)),
+                                            pendingCall::refuse)));
                         },
-                        client::refuse));
+                        pendingCall::refuse));
     }
 
-    private static CampaignResponse elected(Wish wish, Won won) {
+    private static CampaignResponse elected(AcquireRequest acquireRequest, Acquired acquired) {
         var key = LeaderKey.newBuilder()
-                .setName(wish.name())
-                .setKey(won.key())
-                .setRev(won.revision())
-                .setLease(wish.lease());
+                .setName(acquireRequest.name())
+                .setKey(acquired.key())
+                .setRev(acquired.revision())
+                .setLease(acquireRequest.lease());
         return CampaignResponse.newBuilder()
-                .setHeader(won.entered())
+                .setHeader(acquired.entered())
                 .setLeader(key)
                 .build();
     }
 
     @Override
     public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-        var calls = Inner.current();
-        var client = new Client<>(observer);
+        var calls = InProcessClient.current();
+        var pendingCall = new PendingCall<>(observer);
         if (!request.hasLeader()) {
-            client.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
+            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
             return;
         }
         var leader = request.getLeader();
-        calls.lease(leader.getLease(), new Outcome<>(lease -> proclaim(calls, client, request, lease), client::refuse));
+        calls.lease(
+                leader.getLease(),
+                new Outcome<>(lease -> proclaim(calls, pendingCall, request, lease), pendingCall::refuse));
     }
 
-    private static void proclaim(Inner calls, Client<ProclaimResponse> client, ProclaimRequest request, long lease) {
+    private static void proclaim(
+            InProcessClient calls, PendingCall<ProclaimResponse> pendingCall, ProclaimRequest request, long lease) {
         var leader = request.getLeader();
         var txn = TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(leader.getKey(), leader.getRev()))
-                .addSuccess(Keys.put(leader.getKey(), request.getValue(), lease))
+                .addCompare(QueueKeys.createdAt(leader.getKey(), leader.getRev()))
+                .addSuccess(QueueKeys.put(leader.getKey(), request.getValue(), lease))
                 .build();
         calls.txn(
                 txn,
                 new Outcome<>(
                         done -> {
                             if (done.getSucceeded()) {
-                                client.answer(ProclaimResponse.newBuilder()
+                                pendingCall.answer(ProclaimResponse.newBuilder()
                                         .setHeader(done.getHeader())
                                         .build());
                             } else {
-                                client.refuse(Status.UNKNOWN.withDescription(NOT_LEADER));
+                                pendingCall.refuse(Status.UNKNOWN.withDescription(NOT_LEADER));
                             }
                         },
-                        client::refuse));
+                        pendingCall::refuse));
     }
 
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-        var client = new Client<>(observer);
-        Inner.current()
-                .range(Keys.first(request.getName()), new Outcome<>(found -> answer(client, found), client::refuse));
+        var pendingCall = new PendingCall<>(observer);
+        InProcessClient.current()
+                .range(
+                        QueueKeys.first(request.getName()),
+                        new Outcome<>(found -> answer(pendingCall, found), pendingCall::refuse));
     }
 
-    private static void answer(Client<LeaderResponse> client, RangeResponse found) {
+    private static void answer(PendingCall<LeaderResponse> pendingCall, RangeResponse found) {
         if (found.getKvsCount() == 0) {
-            client.refuse(Status.UNKNOWN.withDescription(NO_LEADER));
+            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER));
         } else {
-            client.answer(LeaderResponse.newBuilder()
+            pendingCall.answer(LeaderResponse.newBuilder()
                     .setHeader(found.getHeader())
                     .setKv(found.getKvs(0))
                     .build());
@@ -114,29 +121,30 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-        new Observation(Inner.current(), request.getName(), (ServerCallStreamObserver<LeaderResponse>) observer)
+        new LeaderObserver(InProcessClient.current(), request.getName(), (ServerCallStreamObserver<LeaderResponse>)
+                        observer)
                 .begin();
     }
 
     @Override
     public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
-        var client = new Client<>(observer);
+        var pendingCall = new PendingCall<>(observer);
         if (!request.hasLeader()) {
-            client.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
+            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
             return;
         }
         var leader = request.getLeader();
         var txn = TxnRequest.newBuilder()
-                .addCompare(Keys.createdAt(leader.getKey(), leader.getRev()))
-                .addSuccess(Keys.delete(leader.getKey()))
+                .addCompare(QueueKeys.createdAt(leader.getKey(), leader.getRev()))
+                .addSuccess(QueueKeys.delete(leader.getKey()))
                 .build();
-        Inner.current()
+        InProcessClient.current()
                 .txn(
                         txn,
                         new Outcome<>(
-                                done -> client.answer(ResignResponse.newBuilder()
+                                done -> pendingCall.answer(ResignResponse.newBuilder()
                                         .setHeader(done.getHeader())
                                         .build()),
-                                client::refuse));
+                                pendingCall::refuse));
     }
 }

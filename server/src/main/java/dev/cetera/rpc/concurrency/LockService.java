@@ -6,9 +6,9 @@ import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.api.v3lockpb.LockResponse;
 import dev.cetera.api.v3lockpb.UnlockRequest;
 import dev.cetera.api.v3lockpb.UnlockResponse;
-import dev.cetera.rpc.concurrency.Candidacy.Existing;
-import dev.cetera.rpc.concurrency.Candidacy.Wish;
-import dev.cetera.rpc.concurrency.Inner.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
+import dev.cetera.rpc.concurrency.QueueWaiter.Existing;
 import io.grpc.stub.StreamObserver;
 
 /// `v3lockpb.Lock`. Immutable.
@@ -17,42 +17,45 @@ final class LockService extends LockGrpc.LockImplBase {
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
-        var calls = Inner.current();
-        var client = new Client<>(observer);
+        var calls = InProcessClient.current();
+        var pendingCall = new PendingCall<>(observer);
         calls.lease(
                 request.getLease(),
                 new Outcome<>(
                         lease -> {
-                            var wish = new Wish(
+                            var acquireRequest = new AcquireRequest(
                                     request.getName(),
                                     lease,
                                     request.getLease() != 0,
                                     ByteString.EMPTY,
                                     Existing.KEEP,
                                     LOST);
-                            client.stands(new Candidacy(
-                                    calls, wish, new Outcome<>(won -> client.answer(held(won)), client::refuse)));
+                            pendingCall.stands(new QueueWaiter(
+                                    calls,
+                                    acquireRequest,
+                                    new Outcome<>(
+                                            acquired -> pendingCall.answer(held(acquired)), pendingCall::refuse)));
                         },
-                        client::refuse));
+                        pendingCall::refuse));
     }
 
-    private static LockResponse held(Candidacy.Won won) {
+    private static LockResponse held(QueueWaiter.Acquired acquired) {
         return LockResponse.newBuilder()
-                .setHeader(won.checked())
-                .setKey(won.key())
+                .setHeader(acquired.checked())
+                .setKey(acquired.key())
                 .build();
     }
 
     @Override
     public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
-        var client = new Client<>(observer);
-        Inner.current()
+        var pendingCall = new PendingCall<>(observer);
+        InProcessClient.current()
                 .delete(
                         request.getKey(),
                         new Outcome<>(
-                                done -> client.answer(UnlockResponse.newBuilder()
+                                done -> pendingCall.answer(UnlockResponse.newBuilder()
                                         .setHeader(done.getHeader())
                                         .build()),
-                                client::refuse));
+                                pendingCall::refuse));
     }
 }

@@ -37,12 +37,12 @@ import dev.cetera.api.etcdserverpb.AuthenticateRequest;
 import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.call.Then;
+import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.BiFunction;
@@ -51,12 +51,12 @@ import java.util.function.BiFunction;
 /// name them. Shared.
 final class AuthService {
     private final Node member;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final RpcLimits limits;
 
     AuthService(Node node, RpcLimits limits) {
         this.member = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
@@ -64,27 +64,27 @@ final class AuthService {
     private interface Entry<Q> extends BiFunction<InternalRaftRequest.Builder, Q, InternalRaftRequest.Builder> {}
 
     /// Completes an answer with a header.
-    private interface Headed<A> extends BiFunction<A, ResponseHeader, A> {}
+    private interface HeaderSetter<A> extends BiFunction<A, ResponseHeader, A> {}
 
     ServerServiceDefinition definition() {
-        var methods = new Methods(AuthGrpc.getServiceDescriptor(), limits.maxMessageBytes(), member)
+        var serviceBuilder = new ServiceBuilder(AuthGrpc.getServiceDescriptor(), limits.maxMessageBytes(), member)
                 .unary(AuthGrpc.getAuthenticateMethod(), AuthenticateRequest.parser(), this::authenticate);
-        administration(methods);
-        users(methods);
-        roles(methods);
-        return methods.build();
+        administration(serviceBuilder);
+        users(serviceBuilder);
+        roles(serviceBuilder);
+        return serviceBuilder.build();
     }
 
-    private void administration(Methods methods) {
+    private void administration(ServiceBuilder serviceBuilder) {
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getAuthEnableMethod(),
                 AuthEnableRequest.parser(),
                 AuthEnableResponse.class,
                 InternalRaftRequest.Builder::setAuthEnable,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getAuthDisableMethod(),
                 AuthDisableRequest.parser(),
                 AuthDisableResponse.class,
@@ -92,51 +92,51 @@ final class AuthService {
                 (done, header) -> done.toBuilder().setHeader(header).build());
     }
 
-    private void users(Methods methods) {
+    private void users(ServiceBuilder serviceBuilder) {
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserAddMethod(),
                 AuthUserAddRequest.parser(),
                 AuthUserAddResponse.class,
                 InternalRaftRequest.Builder::setAuthUserAdd,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserGetMethod(),
                 AuthUserGetRequest.parser(),
                 AuthUserGetResponse.class,
                 InternalRaftRequest.Builder::setAuthUserGet,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserListMethod(),
                 AuthUserListRequest.parser(),
                 AuthUserListResponse.class,
                 InternalRaftRequest.Builder::setAuthUserList,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserDeleteMethod(),
                 AuthUserDeleteRequest.parser(),
                 AuthUserDeleteResponse.class,
                 InternalRaftRequest.Builder::setAuthUserDelete,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserChangePasswordMethod(),
                 AuthUserChangePasswordRequest.parser(),
                 AuthUserChangePasswordResponse.class,
                 InternalRaftRequest.Builder::setAuthUserChangePassword,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserGrantRoleMethod(),
                 AuthUserGrantRoleRequest.parser(),
                 AuthUserGrantRoleResponse.class,
                 InternalRaftRequest.Builder::setAuthUserGrantRole,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getUserRevokeRoleMethod(),
                 AuthUserRevokeRoleRequest.parser(),
                 AuthUserRevokeRoleResponse.class,
@@ -144,44 +144,44 @@ final class AuthService {
                 (done, header) -> done.toBuilder().setHeader(header).build());
     }
 
-    private void roles(Methods methods) {
+    private void roles(ServiceBuilder serviceBuilder) {
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleAddMethod(),
                 AuthRoleAddRequest.parser(),
                 AuthRoleAddResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleAdd,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleGetMethod(),
                 AuthRoleGetRequest.parser(),
                 AuthRoleGetResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleGet,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleListMethod(),
                 AuthRoleListRequest.parser(),
                 AuthRoleListResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleList,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleDeleteMethod(),
                 AuthRoleDeleteRequest.parser(),
                 AuthRoleDeleteResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleDelete,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleGrantPermissionMethod(),
                 AuthRoleGrantPermissionRequest.parser(),
                 AuthRoleGrantPermissionResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleGrantPermission,
                 (done, header) -> done.toBuilder().setHeader(header).build());
         add(
-                methods,
+                serviceBuilder,
                 AuthGrpc.getRoleRevokePermissionMethod(),
                 AuthRoleRevokePermissionRequest.parser(),
                 AuthRoleRevokePermissionResponse.class,
@@ -190,26 +190,26 @@ final class AuthService {
     }
 
     private <Q extends Message, A extends Message> void add(
-            Methods methods,
+            ServiceBuilder serviceBuilder,
             MethodDescriptor<Q, A> method,
             Parser<Q> parser,
             Class<A> type,
             Entry<Q> entry,
-            Headed<A> headed) {
-        methods.unary(
+            HeaderSetter<A> headerSetter) {
+        serviceBuilder.unary(
                 method,
                 parser,
-                (node, request, answer) -> node.account(
+                (node, request, callback) -> node.account(
                         entry.apply(InternalRaftRequest.newBuilder(), request),
                         type,
-                        new Then<>(answer, done -> headed.apply(done, headers.at(0)))));
+                        new MappingCallback<>(callback, done -> headerSetter.apply(done, headers.at(0)))));
     }
 
-    private void authenticate(Node node, AuthenticateRequest request, Answer<AuthenticateResponse> answer) {
+    private void authenticate(Node node, AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
         node.authenticate(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder().setHeader(headers.at(0)).build()));
     }
 }

@@ -11,28 +11,28 @@ import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveResponse;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateResponse;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.call.Then;
+import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 
 /// The list of members, and what changes it. Headers have no revision, as etcd's. Shared.
 final class ClusterService {
     private final Node node;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final RpcLimits limits;
 
     ClusterService(Node node, RpcLimits limits) {
         this.node = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new Methods(ClusterGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(ClusterGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
                 .unary(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::add)
                 .unary(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.parser(), this::remove)
                 .unary(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.parser(), this::update)
@@ -41,49 +41,49 @@ final class ClusterService {
                 .build();
     }
 
-    private void add(Node node, MemberAddRequest request, Answer<MemberAddResponse> answer) {
+    private void add(Node node, MemberAddRequest request, Callback<MemberAddResponse> callback) {
         node.memberAdd(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
 
-    private void remove(Node node, MemberRemoveRequest request, Answer<MemberRemoveResponse> answer) {
+    private void remove(Node node, MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
         node.memberRemove(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
 
-    private void update(Node node, MemberUpdateRequest request, Answer<MemberUpdateResponse> answer) {
+    private void update(Node node, MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
         node.memberUpdate(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
 
-    private void promote(Node node, MemberPromoteRequest request, Answer<MemberPromoteResponse> answer) {
+    private void promote(Node node, MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
         node.memberPromote(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
 
-    private void list(Node node, MemberListRequest request, Answer<MemberListResponse> answer) {
-        node.memberList(new Then<>(
-                answer,
+    private void list(Node node, MemberListRequest request, Callback<MemberListResponse> callback) {
+        node.memberList(new MappingCallback<>(
+                callback,
                 done -> done.toBuilder().setHeader(headers.withoutRevision()).build()));
     }
 }

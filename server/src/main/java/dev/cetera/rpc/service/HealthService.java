@@ -2,7 +2,7 @@ package dev.cetera.rpc.service;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import dev.cetera.rpc.Incoming;
+import dev.cetera.rpc.RequestParser;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -56,7 +56,7 @@ final class HealthService {
     }
 
     private static MethodDescriptor<InputStream, InputStream> method(String name, MethodType type) {
-        return MethodDescriptor.newBuilder(Incoming.BYTES, Incoming.BYTES)
+        return MethodDescriptor.newBuilder(RequestParser.BYTES, RequestParser.BYTES)
                 .setType(type)
                 .setFullMethodName(MethodDescriptor.generateFullMethodName(NAME, name))
                 .build();

@@ -4,12 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
-import dev.cetera.rpc.Incoming;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.interceptor.Callers;
-import dev.cetera.rpc.interceptor.Counted;
+import dev.cetera.rpc.RequestParser;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -31,12 +31,12 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
     static final int AT_ONCE = 16;
 
     private final Node node;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final int limit;
 
     KeepAliveStream(Node node, int limit) {
         this.node = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limit = limit;
     }
 
@@ -45,8 +45,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
         call.setOnReadyThreshold(1); // ready is who has taken everything
         call.request(AT_ONCE);
-        var stream = new Stream(call, node.as(Callers.of(call)));
-        if (Counted.needsLeader(metadata)) {
+        var stream = new Stream(call, node.as(CallerContext.of(call)));
+        if (MetricsInterceptor.needsLeader(metadata)) {
             node.whenLeaderless(stream.leaderless);
         }
         return stream;
@@ -83,7 +83,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         }
 
         /// A request, and what the node says to it. Guarded by its stream.
-        private final class Renewal implements Answer<LeaseKeepAliveResponse> {
+        private final class Renewal implements Callback<LeaseKeepAliveResponse> {
             final long lease;
 
             @Nullable
@@ -119,7 +119,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                     return;
                 }
                 try {
-                    var request = Incoming.parse(message, LeaseKeepAliveRequest.parser(), limit);
+                    var request = RequestParser.parse(message, LeaseKeepAliveRequest.parser(), limit);
                     renewal = new Renewal(request.getID());
                 } catch (StatusException unreadable) {
                     close(unreadable.getStatus());

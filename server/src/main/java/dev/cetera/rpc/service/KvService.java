@@ -13,13 +13,13 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.call.RangeReply;
-import dev.cetera.rpc.call.Then;
+import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.RangeEncoder;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,18 +27,18 @@ import org.jspecify.annotations.Nullable;
 /// Range and RangeStream, Put, DeleteRange, Txn, Compact. Shared.
 final class KvService {
     private final Node node;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final RpcLimits limits;
 
     KvService(Node node, RpcLimits limits) {
         this.node = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new Methods(KVGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
-                .unary(KVGrpc.getRangeMethod(), RangeReply.MARSHALLER, RangeRequest.parser(), this::range).stream(
+        return new ServiceBuilder(KVGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+                .unary(KVGrpc.getRangeMethod(), RangeEncoder.MARSHALLER, RangeRequest.parser(), this::range).stream(
                                 KVGrpc.getRangeStreamMethod(),
                                 RangeStream.Chunk.MARSHALLER,
                                 new RangeStream(node, limits, this))
@@ -50,58 +50,60 @@ final class KvService {
     }
 
     /// Answers with a reply that may still have to be read.
-    void range(Node node, RangeRequest request, Answer<RangeReply> answer) {
-        var why = Checks.range(request);
+    void range(Node node, RangeRequest request, Callback<RangeEncoder> callback) {
+        var why = RequestValidator.range(request);
         if (why != null) {
-            answer.refused(why);
+            callback.refused(why);
             return;
         }
-        node.range(request, new Then<>(answer, found -> new RangeReply(headers.at(found.revision()), found)));
+        node.range(
+                request,
+                new MappingCallback<>(callback, found -> new RangeEncoder(headers.at(found.revision()), found)));
     }
 
-    private void put(Node node, PutRequest request, Answer<PutResponse> answer) {
-        var why = orTooLarge(Checks.put(request), request);
+    private void put(Node node, PutRequest request, Callback<PutResponse> callback) {
+        var why = orTooLarge(RequestValidator.put(request), request);
         if (why != null) {
-            answer.refused(why);
+            callback.refused(why);
             return;
         }
         node.put(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
-    private void deleteRange(Node node, DeleteRangeRequest request, Answer<DeleteRangeResponse> answer) {
-        var why = orTooLarge(Checks.deleteRange(request), request);
+    private void deleteRange(Node node, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+        var why = orTooLarge(RequestValidator.deleteRange(request), request);
         if (why != null) {
-            answer.refused(why);
+            callback.refused(why);
             return;
         }
         node.deleteRange(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
-    private void txn(Node node, TxnRequest request, Answer<TxnResponse> answer) {
-        var why = Checks.txn(request, limits.maxTxnOps());
+    private void txn(Node node, TxnRequest request, Callback<TxnResponse> callback) {
+        var why = RequestValidator.txn(request, limits.maxTxnOps());
         if (why == null && !(isRead(request.getSuccessList()) && isRead(request.getFailureList()))) {
             why = orTooLarge(null, request); // a read is not proposed, so its size is no matter
         }
         if (why != null) {
-            answer.refused(why);
+            callback.refused(why);
             return;
         }
         node.txn(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
@@ -111,18 +113,19 @@ final class KvService {
         return branch.stream().allMatch(RequestOp::hasRequestRange);
     }
 
-    private void compact(Node node, CompactionRequest request, Answer<CompactionResponse> answer) {
+    private void compact(Node node, CompactionRequest request, Callback<CompactionResponse> callback) {
         node.compact(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
     private @Nullable Refusal orTooLarge(@Nullable Refusal why, MessageLite request) {
-        boolean tooLarge = why == null && Checks.isTooLarge(request.getSerializedSize(), limits.maxRequestBytes());
+        boolean tooLarge =
+                why == null && RequestValidator.isTooLarge(request.getSerializedSize(), limits.maxRequestBytes());
         return tooLarge ? Refusal.REQUEST_TOO_LARGE : why;
     }
 }

@@ -9,28 +9,28 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.call.Then;
+import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 
 /// Grant, revoke, keep alive, time to live, list. Shared.
 final class LeaseService {
     private final Node node;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final RpcLimits limits;
 
     LeaseService(Node node, RpcLimits limits) {
         this.node = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limits = limits;
     }
 
     ServerServiceDefinition definition() {
-        return new Methods(LeaseGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(LeaseGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
                         .unary(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantRequest.parser(), this::grant)
                         .unary(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.parser(), this::revoke)
                         .stream(
@@ -41,39 +41,39 @@ final class LeaseService {
                         .build();
     }
 
-    private void grant(Node node, LeaseGrantRequest request, Answer<LeaseGrantResponse> answer) {
+    private void grant(Node node, LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
         node.leaseGrant(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
-    private void revoke(Node node, LeaseRevokeRequest request, Answer<LeaseRevokeResponse> answer) {
+    private void revoke(Node node, LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback) {
         node.leaseRevoke(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
-    private void timeToLive(Node node, LeaseTimeToLiveRequest request, Answer<LeaseTimeToLiveResponse> answer) {
+    private void timeToLive(Node node, LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         node.leaseTimeToLive(
                 request,
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));
     }
 
-    private void leases(Node node, LeaseLeasesRequest request, Answer<LeaseLeasesResponse> answer) {
-        node.leaseLeases(new Then<>(
-                answer,
+    private void leases(Node node, LeaseLeasesRequest request, Callback<LeaseLeasesResponse> callback) {
+        node.leaseLeases(new MappingCallback<>(
+                callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
                         .build()));

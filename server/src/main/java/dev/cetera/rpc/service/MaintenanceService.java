@@ -17,12 +17,12 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.config.Release;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Histogram;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Headers;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.call.Then;
+import dev.cetera.rpc.call.MappingCallback;
+import dev.cetera.rpc.call.ResponseHeaders;
+import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.Executor;
 
@@ -31,7 +31,7 @@ final class MaintenanceService {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 
     private final Node node;
-    private final Headers headers;
+    private final ResponseHeaders headers;
     private final RpcLimits limits;
     private final Histogram snapshotDurations;
     private final Executor senders;
@@ -39,14 +39,14 @@ final class MaintenanceService {
     /// @param senders run what may wait for the disk
     MaintenanceService(Node node, RpcLimits limits, Histogram snapshotDurations, Executor senders) {
         this.node = node;
-        this.headers = new Headers(node);
+        this.headers = new ResponseHeaders(node);
         this.limits = limits;
         this.snapshotDurations = snapshotDurations;
         this.senders = senders;
     }
 
     ServerServiceDefinition definition() {
-        return new Methods(MaintenanceGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
+        return new ServiceBuilder(MaintenanceGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
                         .unary(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.parser(), this::alarm)
                         .unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.parser(), this::status)
                         .unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.parser(), this::defragment)
@@ -59,57 +59,59 @@ final class MaintenanceService {
                         .build();
     }
 
-    private void alarm(Node node, AlarmRequest request, Answer<AlarmResponse> answer) {
+    private void alarm(Node node, AlarmRequest request, Callback<AlarmResponse> callback) {
         node.alarm(
                 request,
-                new Then<>(answer, done -> done.toBuilder().clearHeader().build()));
+                new MappingCallback<>(
+                        callback, done -> done.toBuilder().clearHeader().build()));
     }
 
-    private void status(Node node, StatusRequest request, Answer<StatusResponse> answer) {
-        node.status(new Then<>(
-                answer,
+    private void status(Node node, StatusRequest request, Callback<StatusResponse> callback) {
+        node.status(new MappingCallback<>(
+                callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
                         .setVersion(Release.CURRENT.version())
                         .build()));
     }
 
-    private void defragment(Node node, DefragmentRequest request, Answer<DefragmentResponse> answer) {
+    private void defragment(Node node, DefragmentRequest request, Callback<DefragmentResponse> callback) {
         LOG.notice("starting to defragment the storage backend...");
-        node.defragment(new Answer<>() {
+        node.defragment(new Callback<>() {
             @Override
             public void done(DefragmentResponse value) {
                 LOG.notice("finished defragmenting the storage backend");
-                answer.done(DefragmentResponse.getDefaultInstance());
+                callback.done(DefragmentResponse.getDefaultInstance());
             }
 
             @Override
             public void refused(Refusal why) {
                 LOG.error("failed to defragment the storage backend (" + why.text() + ")");
-                answer.refused(why);
+                callback.refused(why);
             }
         });
     }
 
-    private void moveLeader(Node node, MoveLeaderRequest request, Answer<MoveLeaderResponse> answer) {
+    private void moveLeader(Node node, MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
         node.moveLeader(
                 request,
-                new Then<>(answer, done -> done.toBuilder().clearHeader().build()));
+                new MappingCallback<>(
+                        callback, done -> done.toBuilder().clearHeader().build()));
     }
 
-    private void hash(Node node, HashRequest request, Answer<HashResponse> answer) {
-        node.hash(new Then<>(
-                answer,
+    private void hash(Node node, HashRequest request, Callback<HashResponse> callback) {
+        node.hash(new MappingCallback<>(
+                callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
                         .build()));
     }
 
-    private void hashKv(Node node, HashKVRequest request, Answer<HashKVResponse> answer) {
+    private void hashKv(Node node, HashKVRequest request, Callback<HashKVResponse> callback) {
         node.hashKv(
                 request.getRevision(),
-                new Then<>(
-                        answer,
+                new MappingCallback<>(
+                        callback,
                         done -> done.toBuilder()
                                 .setHeader(headers.complete(done.getHeader()))
                                 .build()));

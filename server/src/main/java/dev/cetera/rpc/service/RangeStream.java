@@ -4,14 +4,14 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedOutputStream;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.node.Answer;
-import dev.cetera.node.LongAnswer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.node.StreamedRange;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.OneRequest;
-import dev.cetera.rpc.call.Patience;
-import dev.cetera.rpc.call.RangeReply;
-import dev.cetera.rpc.interceptor.Callers;
+import dev.cetera.rpc.call.RangeEncoder;
+import dev.cetera.rpc.call.SingleRequestListener;
+import dev.cetera.rpc.call.StreamIdleTimeout;
+import dev.cetera.rpc.interceptor.CallerContext;
 import dev.cetera.schema.KeyValue;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -52,7 +52,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     /// A partial answer.
     ///
     /// @param end what it ends with, null when there are more to come
-    record Chunk(List<KeyValue> kvs, @Nullable RangeReply end) {
+    record Chunk(List<KeyValue> kvs, @Nullable RangeEncoder end) {
         static final MethodDescriptor.Marshaller<Chunk> MARSHALLER = new MethodDescriptor.Marshaller<>() {
             @Override
             public InputStream stream(Chunk value) {
@@ -75,7 +75,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 if (end != null) {
                     end.writeBeginning(coded);
                 }
-                RangeReply.writeList(coded, kvs);
+                RangeEncoder.writeList(coded, kvs);
                 if (end != null) {
                     end.writeEnd(coded);
                 }
@@ -100,7 +100,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     }
 
     private static @Nullable Status refusal(RangeRequest request) {
-        var why = Checks.range(request);
+        var why = RequestValidator.range(request);
         if (why != null) {
             return why.status();
         }
@@ -118,17 +118,17 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     }
 
     /// One call. Guarded by itself where the event loop and who reads the pieces meet.
-    private final class Exchange extends OneRequest<RangeRequest, Chunk> implements Answer<RangeReply> {
+    private final class Exchange extends SingleRequestListener<RangeRequest, Chunk> implements Callback<RangeEncoder> {
         /// Null before there is one, and after the end.
         @GuardedBy("this")
-        private @Nullable Rest rest;
+        private @Nullable Remainder remainder;
 
         /// A piece is being read.
         @GuardedBy("this")
         private boolean underWay;
 
         @GuardedBy("this")
-        private final Patience patience = new Patience(limits.readMillis(), this::giveUp);
+        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(limits.readMillis(), this::giveUp);
 
         Exchange(ServerCall<InputStream, Chunk> call) {
             super(call, RangeRequest.parser(), limits.maxMessageBytes());
@@ -138,14 +138,14 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         public void begin(RangeRequest parsed) {
             var why = refusal(parsed);
             if (why == null) {
-                service.range(node.as(Callers.of(call)), parsed, this);
+                service.range(node.as(CallerContext.of(call)), parsed, this);
             } else {
                 refuse(why);
             }
         }
 
         @Override
-        public void done(RangeReply reply) {
+        public void done(RangeEncoder reply) {
             var toBeRead = reply.rest();
             if (call.isCancelled()) {
                 if (toBeRead != null) {
@@ -161,7 +161,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 return;
             }
             synchronized (this) {
-                rest = new Rest(reply, toBeRead);
+                remainder = new Remainder(reply, toBeRead);
             }
             goOn();
             if (call.isCancelled()) {
@@ -177,11 +177,11 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         @Override
         public void onCancel() {
             super.onCancel();
-            Rest over;
+            Remainder over;
             synchronized (this) {
-                patience.end();
-                over = rest;
-                rest = null;
+                streamIdleTimeout.end();
+                over = remainder;
+                remainder = null;
             }
             if (over != null) {
                 over.answer.close();
@@ -189,36 +189,36 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         }
 
         private void giveUp() {
-            Rest over;
+            Remainder over;
             synchronized (this) {
-                over = rest;
+                over = remainder;
                 if (over == null || underWay) {
                     return; // the client has gone, or takes something after all
                 }
-                rest = null;
+                remainder = null;
             }
             over.answer.close();
-            call.close(Patience.LOST, new Metadata());
+            call.close(StreamIdleTimeout.LOST, new Metadata());
         }
 
         /// Has the next piece read if the client has room for it. Whether it has is looked at under the lock,
         /// and a sign of it comes after it is so: none is missed.
         private void goOn() {
-            Rest next;
+            Remainder next;
             synchronized (this) {
-                next = rest;
+                next = remainder;
                 if (next == null || underWay) {
                     return;
                 }
                 if (!call.isReady()) {
-                    patience.begin();
+                    streamIdleTimeout.begin();
                     return;
                 }
-                patience.end();
+                streamIdleTimeout.end();
                 underWay = true;
             }
             unsent(0);
-            next.answer.next(CHUNK_BYTES, new Answer<>() {
+            next.answer.next(CHUNK_BYTES, new Callback<>() {
                 @Override
                 public void done(List<KeyValue> kvs) {
                     send(next, kvs);
@@ -232,11 +232,11 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             });
         }
 
-        private void send(Rest from, List<KeyValue> kvs) {
+        private void send(Remainder from, List<KeyValue> kvs) {
             if (kvs.isEmpty()) {
                 onCancel();
                 if (!call.isCancelled()) {
-                    call.close(Patience.LOST, new Metadata());
+                    call.close(StreamIdleTimeout.LOST, new Metadata());
                 }
                 return;
             }
@@ -244,11 +244,11 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             from.left -= bytes;
             boolean last = from.left == 0;
             synchronized (this) {
-                if (rest == null) {
+                if (remainder == null) {
                     return; // cancelled meanwhile
                 }
                 if (last) {
-                    rest = null;
+                    remainder = null;
                 }
             }
             send(new Chunk(kvs, last ? from.reply : null), bytes);
@@ -277,12 +277,12 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     }
 
     /// What is still to be read for a call. Confined to one reader after the other.
-    private static final class Rest {
-        final RangeReply reply;
-        final LongAnswer answer;
+    private static final class Remainder {
+        final RangeEncoder reply;
+        final StreamedRange answer;
         long left;
 
-        Rest(RangeReply reply, LongAnswer answer) {
+        Remainder(RangeEncoder reply, StreamedRange answer) {
             this.reply = reply;
             this.answer = answer;
             this.left = answer.bytes();

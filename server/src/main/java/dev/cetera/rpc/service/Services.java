@@ -4,10 +4,10 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.interceptor.Careful;
+import dev.cetera.rpc.interceptor.AuthInterceptor;
 import dev.cetera.rpc.interceptor.CertificateAuth;
-import dev.cetera.rpc.interceptor.Counted;
-import dev.cetera.rpc.interceptor.Gate;
+import dev.cetera.rpc.interceptor.MetricsInterceptor;
+import dev.cetera.rpc.interceptor.RequestParsingGuard;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
@@ -84,7 +84,8 @@ public final class Services extends HandlerRegistry {
                 new AuthService(node, limits).definition(),
                 HealthService.definition());
         services = Stream.concat(own, others.stream())
-                .map(service -> counted(Gate.service(service, node, certificates), node, metrics, unaryInFlight))
+                .map(service ->
+                        counted(AuthInterceptor.service(service, node, certificates), node, metrics, unaryInFlight))
                 .toList();
         for (var service : services) {
             for (var method : service.getMethods()) {
@@ -94,8 +95,8 @@ public final class Services extends HandlerRegistry {
         }
     }
 
-    /// The same method as gRPC must see it to leave the message itself to an [dev.cetera.rpc.Outlet]: of one that
-    /// answers with a single message it would demand to have sent it. On the wire there is no difference.
+    /// The same method as gRPC must see it to leave the message itself to an [dev.cetera.rpc.ChunkedResponseSink]: of
+    /// one that answers with a single message it would demand to have sent it. On the wire there is no difference.
     private static <Q, A> ServerMethodDefinition<Q, A> asStream(ServerMethodDefinition<Q, A> method) {
         return ServerMethodDefinition.create(
                 method.getMethodDescriptor().toBuilder()
@@ -108,16 +109,17 @@ public final class Services extends HandlerRegistry {
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
         ServiceDescriptor descriptor = service.getServiceDescriptor();
         metrics.grpc.register(descriptor);
-        return Counted.service(service, node, metrics.grpc, unaryInFlight);
+        return MetricsInterceptor.service(service, node, metrics.grpc, unaryInFlight);
     }
 
     /// These services and some more, of generated code. The more may wait for as long as their clients like, so
     /// they don't count as calls that end by themselves.
     public HandlerRegistry and(List<ServerServiceDefinition> more, Node node, Metrics metrics) {
-        return new With(
+        return new ExtendedRegistry(
                 this,
                 more.stream()
-                        .map(service -> counted(Careful.service(service, limit), node, metrics, new LongAdder()))
+                        .map(service ->
+                                counted(RequestParsingGuard.service(service, limit), node, metrics, new LongAdder()))
                         .toList());
     }
 
@@ -137,12 +139,12 @@ public final class Services extends HandlerRegistry {
     }
 
     /// Immutable.
-    private static final class With extends HandlerRegistry {
+    private static final class ExtendedRegistry extends HandlerRegistry {
         private final Services first;
         private final List<ServerServiceDefinition> more;
         private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
 
-        With(Services first, List<ServerServiceDefinition> more) {
+        ExtendedRegistry(Services first, List<ServerServiceDefinition> more) {
             this.first = first;
             this.more = more;
             for (var service : more) {

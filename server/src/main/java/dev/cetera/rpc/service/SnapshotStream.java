@@ -7,11 +7,11 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Histogram;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.SnapshotSource;
-import dev.cetera.rpc.call.Patience;
-import dev.cetera.rpc.interceptor.Callers;
+import dev.cetera.rpc.call.StreamIdleTimeout;
+import dev.cetera.rpc.interceptor.CallerContext;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -55,12 +55,12 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     }
 
     /// One client's download. Guarded by itself where the event loop and the sender meet.
-    private final class Download extends ServerCall.Listener<InputStream> implements Answer<SnapshotSource> {
+    private final class Download extends ServerCall.Listener<InputStream> implements Callback<SnapshotSource> {
         private final ServerCall<InputStream, SnapshotResponse> call;
 
         /// Null before there is an image, and after the end.
         @GuardedBy("this")
-        private @Nullable Sending sending;
+        private @Nullable Transfer transfer;
 
         /// A sender works on it, or is about to.
         @GuardedBy("this")
@@ -70,7 +70,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private boolean cancelled;
 
         @GuardedBy("this")
-        private final Patience patience = new Patience(readMillis, this::giveUp);
+        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(readMillis, this::giveUp);
 
         Download(ServerCall<InputStream, SnapshotResponse> call) {
             this.call = call;
@@ -78,7 +78,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
 
         @Override
         public void onHalfClose() {
-            node.as(Callers.of(call)).snapshot(this);
+            node.as(CallerContext.of(call)).snapshot(this);
         }
 
         @Override
@@ -105,15 +105,15 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         public void done(SnapshotSource source) {
             call.sendHeaders(new Metadata());
             synchronized (this) {
-                sending = new Sending(source);
+                transfer = new Transfer(source);
             }
             goOn();
         }
 
         private void goOn() {
-            Sending next;
+            Transfer next;
             synchronized (this) {
-                next = sending;
+                next = transfer;
                 if (next == null || underWay) {
                     return;
                 }
@@ -123,7 +123,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
 
         /// Sends as much as the client takes.
-        private void send(Sending next) {
+        private void send(Transfer next) {
             try {
                 while (mayGoOn()) {
                     var response = next.next();
@@ -145,48 +145,48 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         /// the client is ready is looked at under the lock, and a sign that it is comes after it is: so none
         /// is missed.
         private boolean mayGoOn() throws IOException {
-            Sending over;
+            Transfer over;
             synchronized (this) {
-                over = sending;
+                over = transfer;
                 if (over == null) {
                     return false;
                 }
                 underWay = cancelled || call.isReady();
                 if (!underWay) {
-                    patience.begin();
+                    streamIdleTimeout.begin();
                     return false;
                 }
-                patience.end();
+                streamIdleTimeout.end();
                 if (!cancelled) {
                     return true;
                 }
-                sending = null;
+                transfer = null;
             }
             over.source.close();
             return false;
         }
 
         private void giveUp() {
-            Sending late;
+            Transfer late;
             synchronized (this) {
-                late = sending;
+                late = transfer;
                 if (late == null || underWay) {
                     return; // the client has gone, or takes something after all
                 }
                 underWay = true;
             }
             senders.execute(() -> {
-                LOG.warning("failed to send database snapshot (" + Patience.LOST.getDescription() + ")");
-                end(late, Patience.LOST);
+                LOG.warning("failed to send database snapshot (" + StreamIdleTimeout.LOST.getDescription() + ")");
+                end(late, StreamIdleTimeout.LOST);
             });
         }
 
-        private void end(Sending ended, Status status) {
+        private void end(Transfer ended, Status status) {
             synchronized (this) {
-                if (sending == null) {
+                if (transfer == null) {
                     return; // whatever fails now, nobody is there to be told
                 }
-                sending = null;
+                transfer = null;
             }
             try {
                 ended.source.close();
@@ -203,7 +203,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     }
 
     /// An image on its way. Confined to one sender after the other.
-    private static final class Sending {
+    private static final class Transfer {
         final SnapshotSource source;
         final String what;
         final long startNanos = System.nanoTime();
@@ -212,7 +212,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private long remaining;
         private boolean over;
 
-        Sending(SnapshotSource source) {
+        Transfer(SnapshotSource source) {
             this.source = source;
             this.remaining = source.size();
             this.what = bytes(remaining);

@@ -3,16 +3,16 @@ package dev.cetera.rpc.watch;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
-import dev.cetera.rpc.Incoming;
+import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.interceptor.Callers;
-import dev.cetera.watch.Hub;
+import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.watch.EventFilter;
 import dev.cetera.watch.KeyRange;
-import dev.cetera.watch.Outlet;
 import dev.cetera.watch.Response;
-import dev.cetera.watch.View;
+import dev.cetera.watch.WatchHub;
+import dev.cetera.watch.WatchSink;
 import dev.cetera.watch.WatchSpec;
 import dev.cetera.watch.WatchStream;
 import io.grpc.Metadata;
@@ -23,11 +23,11 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /// One client's watch call. Its events (messages, readiness, the end) arrive on an event loop and only become
-/// commands for the [WatchTurns]; everything that is done to the call is done by whoever turns that, so its
+/// commands for the [WatchDispatcher]; everything that is done to the call is done by whoever turns that, so its
 /// order is the hub's order.
 ///
 /// The client's half-close means nothing: events keep flowing until the call is cancelled.
-final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet {
+final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
     /// Go's form of the error; clients look for it.
     private static final String DENIED =
             "rpc error: code = PermissionDenied desc = " + Refusal.PERMISSION_DENIED.text();
@@ -40,24 +40,24 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
 
     private final ServerCall<InputStream, WatchMessage> call;
     private final RpcLimits limits;
-    private final WatchTurns watching;
+    private final WatchDispatcher watching;
     private final Leader leader;
-    private final WatchWay way;
+    private final WatchSender way;
 
     // ---- whoever turns it only ----
     /// Of the last watch; all of them come with the same token or certificate.
-    private Caller caller = new Caller.Nobody();
+    private Caller caller = new Caller.Anonymous();
 
     private @Nullable WatchStream stream;
     private boolean flushing;
     private boolean ended;
 
-    WatchCall(ServerCall<InputStream, WatchMessage> call, RpcLimits limits, WatchTurns watching, Leader leader) {
+    WatchCall(ServerCall<InputStream, WatchMessage> call, RpcLimits limits, WatchDispatcher watching, Leader leader) {
         this.call = call;
         this.limits = limits;
         this.watching = watching;
         this.leader = leader;
-        this.way = WatchWay.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay());
+        this.way = WatchSender.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay());
     }
 
     /// Called on the event loop, before anybody else has the call.
@@ -72,7 +72,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
     public void onMessage(InputStream message) {
         WatchRequest request;
         try {
-            request = Incoming.parse(message, WatchRequest.parser(), limits.maxMessageBytes());
+            request = RequestParser.parse(message, WatchRequest.parser(), limits.maxMessageBytes());
         } catch (StatusException unreadable) {
             watching.execute(hub -> end(hub, unreadable.getStatus()));
             return;
@@ -83,22 +83,22 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
                 long id = request.getCancelRequest().getWatchId();
                 command((hub, open) -> hub.cancel(open, id));
             }
-            case PROGRESS_REQUEST -> command(Hub::progress);
-            case REQUESTUNION_NOT_SET -> command(Hub::ignore);
+            case PROGRESS_REQUEST -> command(WatchHub::progress);
+            case REQUESTUNION_NOT_SET -> command(WatchHub::ignore);
         }
     }
 
     /// The one place where a watch begins. Who the caller is, is asked with each: a token may have ended since
     /// the last one.
     private void create(WatchCreateRequest request) {
-        var proof = Callers.proof(call);
-        var token = proof.token();
-        var name = proof.name();
+        var callCredential = CallerContext.proof(call);
+        var token = callCredential.token();
+        var name = callCredential.name();
         if (token == null) {
-            create(request, name == null ? new Caller.Nobody() : new Caller.Named(name));
+            create(request, name == null ? new Caller.Anonymous() : new Caller.User(name));
             return;
         }
-        watching.member().identify(token, new Answer<>() {
+        watching.member().identify(token, new Callback<>() {
             @Override
             public void done(Caller known) {
                 create(request, known);
@@ -159,14 +159,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
         return new WatchSpec(
                 KeyRange.of(
                         request.getKey().toByteArray(), request.getRangeEnd().toByteArray()),
-                new View(puts, deletes, request.getPrevKv()),
+                new EventFilter(puts, deletes, request.getPrevKv()),
                 request.getStartRevision(),
                 request.getWatchId(),
                 request.getProgressNotify(),
                 request.getFragment());
     }
 
-    private void command(WatchTurns.StreamCommand command) {
+    private void command(WatchDispatcher.StreamCommand command) {
         watching.execute(hub -> {
             if (stream != null) {
                 command.run(hub, stream);
@@ -177,13 +177,13 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
     // ---- whoever turns it ----
 
     /// Registers the call with the hub, unless it has ended before it began.
-    void open(Hub hub, long nowNanos) {
+    void open(WatchHub hub, long nowNanos) {
         stream = hub.open(this, nowNanos);
     }
 
     /// Rights have changed: ends the watches that are not the caller's to have any more. How old the rights
     /// are that its token was given under is no matter for a watch that it has already.
-    void judgeAgain(Hub hub) {
+    void judgeAgain(WatchHub hub) {
         var who = caller.ofNow();
         if (stream != null) {
             hub.revoke(stream, range -> mayWatch(who, range), DENIED);
@@ -195,14 +195,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements Outlet
     }
 
     /// Ends the call from our side.
-    void end(Hub hub, Status status) {
+    void end(WatchHub hub, Status status) {
         if (!ended) {
             close(hub);
             way.close(status);
         }
     }
 
-    private void close(Hub hub) {
+    private void close(WatchHub hub) {
         ended = true;
         if (stream != null) {
             hub.close(stream);

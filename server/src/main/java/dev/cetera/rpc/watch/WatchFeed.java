@@ -1,11 +1,11 @@
 package dev.cetera.rpc.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
-import dev.cetera.mvcc.Feed;
 import dev.cetera.mvcc.Store;
 import dev.cetera.watch.EventRing;
-import dev.cetera.watch.Past;
+import dev.cetera.watch.HistorySource;
 import dev.cetera.watch.WatchLimits;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// Why no revision is lost or told twice at the joint: the applier lets the store show a revision before it
 /// comes here. So whatever came before the joint is in the store by then, and its revision is not above the
 /// ring's first; whatever is shown by then but comes later is known by its revision and passed over.
-public final class WatchFeed implements Feed {
+public final class WatchFeed implements ChangeListener {
     @GuardedBy("this")
-    private @Nullable WatchTurns watching;
+    private @Nullable WatchDispatcher watching;
 
     @GuardedBy("this")
     private long joinedAt;
@@ -45,15 +45,16 @@ public final class WatchFeed implements Feed {
     ///
     /// @param ring                 makes an empty one that begins after a revision
     /// @param electionTimeoutNanos between two looks for a leader
-    public synchronized WatchTurns join(
+    public synchronized WatchDispatcher join(
             Store store,
             LongFunction<EventRing> ring,
-            WatchMember member,
+            WatchContext member,
             WatchLimits limits,
             long electionTimeoutNanos,
-            WatchTurns.Surroundings around) {
+            WatchDispatcher.Environment around) {
         joinedAt = store.view().revision();
-        var made = new WatchTurns(ring.apply(joinedAt), Past.of(store), member, limits, electionTimeoutNanos, around);
+        var made = new WatchDispatcher(
+                ring.apply(joinedAt), HistorySource.of(store), member, limits, electionTimeoutNanos, around);
         watching = made;
         return made;
     }

@@ -3,14 +3,14 @@ package dev.cetera.rpc.watch;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 
 /// Encoded response headers. The last one is kept, because a revision's events go to many watchers one after
-/// the other. Confined to whoever turns [WatchTurns].
+/// the other. Confined to whoever turns [WatchDispatcher].
 final class WatchHeaders {
-    private final WatchMember member;
+    private final WatchContext member;
     private long revision = -1;
     private long term = -1;
     private byte[] encoded = {};
 
-    WatchHeaders(WatchMember member) {
+    WatchHeaders(WatchContext member) {
         this.member = member;
     }
 

@@ -1,35 +1,35 @@
 package dev.cetera.rpc.watch;
 
-import dev.cetera.loop.Rest;
-import dev.cetera.loop.RoundThread;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.BatchingThread;
+import dev.cetera.loop.Parker;
+import dev.cetera.loop.TimeSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// The threads of watching: "watch" turns [WatchTurns]; a few "watch-past" threads read pages of history for
+/// The threads of watching: "watch" turns [WatchDispatcher]; a few "watch-past" threads read pages of history for
 /// those who are behind, one page at a time and in turn. Shared.
 public final class WatchLoop {
-    private final WatchTurns turns;
+    private final WatchDispatcher turns;
     private final Consumer<Throwable> fatal;
     private final ExecutorService past;
     private final Thread thread;
-    private final Rest rest = new Rest();
+    private final Parker parker = new Parker();
 
     /// @param watching makes what is to be turned, of what it needs
     /// @param fatal    told, once, what broke watching; the member must stop then
-    public WatchLoop(Function<WatchTurns.Surroundings, WatchTurns> watching, Consumer<Throwable> fatal) {
+    public WatchLoop(Function<WatchDispatcher.Environment, WatchDispatcher> watching, Consumer<Throwable> fatal) {
         this.fatal = fatal;
         this.past = Executors.newFixedThreadPool(
-                WatchTurns.PAGES_AT_ONCE,
+                WatchDispatcher.PAGES_AT_ONCE,
                 Thread.ofPlatform().daemon(true).name("watch-past-", 0).factory());
-        this.thread = new RoundThread("watch", this::run);
-        this.turns = watching.apply(new WatchTurns.Surroundings(Time.system(), past, rest::endSoon));
+        this.thread = new BatchingThread("watch", this::run);
+        this.turns = watching.apply(new WatchDispatcher.Environment(TimeSource.system(), past, parker::endSoon));
     }
 
-    public WatchTurns turns() {
+    public WatchDispatcher turns() {
         return turns;
     }
 
@@ -40,7 +40,7 @@ public final class WatchLoop {
     /// Ends every call with "server stopped" and waits until the threads are gone.
     public void stop() throws InterruptedException {
         turns.stop();
-        rest.end();
+        parker.end();
         if (thread.getState() != Thread.State.NEW && thread != Thread.currentThread()) {
             thread.join();
         }
@@ -48,13 +48,13 @@ public final class WatchLoop {
         past.awaitTermination(1, TimeUnit.MINUTES);
     }
 
-    private void run(RoundThread worker) {
+    private void run(BatchingThread worker) {
         try {
             while (!turns.isStopping()) {
                 boolean worked = turns.turn();
                 worker.endRound();
                 if (!worked) {
-                    rest.take(turns::isIdle, turns.restNanos());
+                    parker.take(turns::isIdle, turns.restNanos());
                 }
             }
             turns.end();

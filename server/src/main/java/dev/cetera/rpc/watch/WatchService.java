@@ -2,10 +2,10 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
-import dev.cetera.rpc.Incoming;
+import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Methods;
-import dev.cetera.rpc.interceptor.Counted;
+import dev.cetera.rpc.call.ServiceBuilder;
+import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -17,20 +17,21 @@ import java.util.List;
 /// `etcdserverpb.Watch`. Requests are protobuf messages; responses leave as the bytes that the hub has
 /// prepared. Immutable.
 public final class WatchService {
-    private static final MethodDescriptor<InputStream, WatchMessage> WATCH =
-            WatchGrpc.getWatchMethod().toBuilder(Incoming.BYTES, new Bytes()).build();
+    private static final MethodDescriptor<InputStream, WatchMessage> WATCH = WatchGrpc.getWatchMethod().toBuilder(
+                    RequestParser.BYTES, new Bytes())
+            .build();
 
-    private final WatchTurns watching;
+    private final WatchDispatcher watching;
     private final RpcLimits limits;
 
-    public WatchService(WatchTurns watching, RpcLimits limits) {
+    public WatchService(WatchDispatcher watching, RpcLimits limits) {
         this.watching = watching;
         this.limits = limits;
     }
 
     /// The service, for a server whose executor is direct.
     public ServerServiceDefinition definition() {
-        return Methods.definition(
+        return ServiceBuilder.definition(
                 WatchGrpc.getServiceDescriptor(), List.of(ServerMethodDefinition.create(WATCH, this::begin)));
     }
 
@@ -39,7 +40,7 @@ public final class WatchService {
             call.close(Refusal.STOPPED.status(), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        var leader = Counted.needsLeader(metadata) ? WatchCall.Leader.NEEDED : WatchCall.Leader.NOT_NEEDED;
+        var leader = MetricsInterceptor.needsLeader(metadata) ? WatchCall.Leader.NEEDED : WatchCall.Leader.NOT_NEEDED;
         var watch = new WatchCall(call, limits, watching, leader);
         watch.begin();
         return watch;

@@ -22,7 +22,7 @@ final class JsonSyntaxTest {
         try {
             int end = JsonSyntax.pass(bytes, 0, bytes.length, "ended");
             return JsonSyntax.afterBlanks(bytes, end, bytes.length) == bytes.length;
-        } catch (Malformed no) {
+        } catch (MalformedRequestException no) {
             return false;
         }
     }

@@ -25,16 +25,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RequestReaderTest {
     private static final RequestReader READER = new RequestReader(Dialect.V3_3);
 
-    private static <M extends Message> M read(String text, M empty) throws Malformed {
+    private static <M extends Message> M read(String text, M empty) throws MalformedRequestException {
         return READER.read(text.getBytes(StandardCharsets.UTF_8), empty);
     }
 
-    private static RangeRequest range(String text) throws Malformed {
+    private static RangeRequest range(String text) throws MalformedRequestException {
         return read(text, RangeRequest.getDefaultInstance());
     }
 
     private static String complaint(String text, Message empty) {
-        var why = catchThrowableOfType(Malformed.class, () -> READER.read(text.getBytes(ISO_8859_1), empty));
+        var why = catchThrowableOfType(
+                MalformedRequestException.class, () -> READER.read(text.getBytes(ISO_8859_1), empty));
         return why == null ? "none" : String.valueOf(why.getMessage());
     }
 
@@ -112,14 +113,14 @@ final class RequestReaderTest {
     }
 
     @Test
-    void fieldsGoByEitherName() throws Malformed {
+    void fieldsGoByEitherName() throws MalformedRequestException {
         assertThat(range("{\"range_end\":\"AA==\"}")).isEqualTo(range("{\"rangeEnd\":\"AA==\"}"));
         assertThat(range("{\"RANGE_END\":\"AA==\",\"nix\":{\"a\":[1,{\"b\":\"}\\\"\"}]}}"))
                 .isEqualTo(RangeRequest.getDefaultInstance());
     }
 
     @Test
-    void numbersMayBeQuoted() throws Malformed {
+    void numbersMayBeQuoted() throws MalformedRequestException {
         var five = RangeRequest.newBuilder().setLimit(5).build();
         assertThat(range("{\"limit\":5}")).isEqualTo(five);
         assertThat(range("{\"limit\":\"5\"}")).isEqualTo(five);
@@ -131,7 +132,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void bytesAreBase64OrAnArray() throws Malformed {
+    void bytesAreBase64OrAnArray() throws MalformedRequestException {
         var foo = ByteString.copyFromUtf8("foo");
         assertThat(range("{\"key\":\"Zm9v\"}").getKey()).isEqualTo(foo);
         assertThat(range("{\"key\":\"Zm\\n9v\\r\\n\"}").getKey()).isEqualTo(foo);
@@ -141,13 +142,13 @@ final class RequestReaderTest {
     }
 
     @Test
-    void enumsGoByNameOrNumber() throws Malformed {
+    void enumsGoByNameOrNumber() throws MalformedRequestException {
         assertThat(range("{\"sort_order\":\"DESCEND\"}")).isEqualTo(range("{\"sort_order\":2}"));
         assertThat(range("{\"sort_order\":9}").getSortOrderValue()).isEqualTo(9);
     }
 
     @Test
-    void theLastOfSeveralCounts() throws Malformed {
+    void theLastOfSeveralCounts() throws MalformedRequestException {
         assertThat(range("{\"key\":\"YQ==\",\"key\":\"Yg==\"}").getKey()).isEqualTo(ByteString.copyFromUtf8("b"));
         assertThat(read("{\"success\":[{}],\"success\":[]}", TxnRequest.getDefaultInstance()))
                 .isEqualTo(TxnRequest.getDefaultInstance());
@@ -156,7 +157,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void nullIsNothingButChoosesANumber() throws Malformed {
+    void nullIsNothingButChoosesANumber() throws MalformedRequestException {
         assertThat(range("null")).isEqualTo(RangeRequest.getDefaultInstance());
         assertThat(range("{\"key\":null,\"limit\":null,\"serializable\":null}"))
                 .isEqualTo(RangeRequest.getDefaultInstance());
@@ -169,7 +170,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void aPermissionsKeyWasAStringOnce() throws Malformed {
+    void aPermissionsKeyWasAStringOnce() throws MalformedRequestException {
         var empty = AuthRoleRevokePermissionRequest.getDefaultInstance();
         var text = "{\"key\":\"Zm9v\"}".getBytes(ISO_8859_1);
         assertThat(READER.read(text, empty).getKey().toStringUtf8()).isEqualTo("Zm9v");
@@ -192,12 +193,12 @@ final class RequestReaderTest {
     }
 
     @Test
-    void whatIsWrittenReadsTheSameAgain() throws Malformed {
+    void whatIsWrittenReadsTheSameAgain() throws MalformedRequestException {
         for (int seed = 0; seed < 300; seed++) {
             var random = new Random(seed);
             var message = someRange(random);
             var out = Unpooled.buffer();
-            var writer = new AnswerWriter(message.getDescriptorForType(), message.toByteArray());
+            var writer = new JsonMessageWriter(message.getDescriptorForType(), message.toByteArray());
             while (!writer.isOver()) {
                 writer.writeNext(out);
             }
@@ -243,7 +244,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void putsOfAllFieldsAreRead() throws Malformed {
+    void putsOfAllFieldsAreRead() throws MalformedRequestException {
         var put = read(
                 "{\"key\":\"YQ==\",\"value\":\"Yg==\",\"lease\":\"-1\",\"prev_kv\":true,\"ignoreValue\":true,"
                         + "\"ignore_lease\":false}",

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.listener.TestServer;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
-import dev.cetera.node.Answer;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.node.Callback;
+import dev.cetera.rpc.InProcessChannel;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -33,7 +33,7 @@ final class StoppingPortTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
     /// Keeps the node from answering anybody until then.
-    private record Hold(CompletableFuture<Boolean> end) implements Answer<Long> {
+    private record Hold(CompletableFuture<Boolean> end) implements Callback<Long> {
         @Override
         public void done(Long revision) {
             end.join();
@@ -59,10 +59,11 @@ final class StoppingPortTest {
 
     @Test
     void whoWaitsForAnAnswerGetsItAndWhoWaitsForNoneIsLetGoAtOnce() throws Exception {
-        var calls = new LocalCalls();
+        var calls = new InProcessChannel();
         var gateway = new Gateway(calls, TestServer.LIMITS.maxMessageBytes(), SOON.toMillis());
         var hold = new Hold(new CompletableFuture<Boolean>().completeOnTimeout(true, 60, TimeUnit.SECONDS));
-        try (var server = new TestServer(PortTimes.DEFAULT, Guard.NONE, () -> List.of(gateway.newHandler()))) {
+        try (var server = new TestServer(
+                ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()))) {
             calls.serve(server.services);
             server.node.linearize(hold);
             try (var idle = ask(server, "GET /version", "");
@@ -120,7 +121,8 @@ final class StoppingPortTest {
 
     @Test
     void whoIsStillReadingAnAnswerGetsAllOfIt() throws Exception {
-        try (var server = new TestServer(PortTimes.DEFAULT, Guard.NONE, () -> List.of(new LargePage()));
+        try (var server = new TestServer(
+                        ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(new LargePage()));
                 var idle = ask(server, "GET /version", "");
                 var reading = ask(server, "GET /large", "")) {
             assertAnswered(idle);

@@ -8,8 +8,8 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
-import dev.cetera.apply.Room;
-import dev.cetera.rpc.LocalCalls;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.rpc.InProcessChannel;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
@@ -64,10 +64,10 @@ final class UnreadStreamTest {
     private final Watching service = new Watching(
             WatchResponse.newBuilder().setCancelReason("x".repeat(LONG_BYTES)).build());
 
-    private static EmbeddedChannel connect(HandlerRegistry services, Room room) {
-        var calls = new LocalCalls();
+    private static EmbeddedChannel connect(HandlerRegistry services, ResponseMemoryBudget budget) {
+        var calls = new InProcessChannel();
         calls.serve(services);
-        var channel = new EmbeddedChannel(new Gateway(calls, 1 << 20, 60_000, room).newHandler());
+        var channel = new EmbeddedChannel(new Gateway(calls, 1 << 20, 60_000, budget).newHandler());
         channel.freezeTime();
         return channel;
     }
@@ -102,23 +102,23 @@ final class UnreadStreamTest {
 
     @Test
     void whoReadsNothingHoldsOneMessageAndNotForLong() {
-        var room = new Room(Long.MAX_VALUE);
-        var channel = connect(service, room);
+        var budget = new ResponseMemoryBudget(Long.MAX_VALUE);
+        var channel = connect(service, budget);
         takesMore(channel, false);
         watch(channel);
         assertThat(chunks(channel).size()).isOne();
-        assertThat(room.taken()).isBetween((long) LONG_BYTES, 2L * LONG_BYTES);
+        assertThat(budget.taken()).isBetween((long) LONG_BYTES, 2L * LONG_BYTES);
         passMinutes(channel, 1);
         assertThat(channel.isOpen()).isTrue(); // it may read slowly
         passMinutes(channel, 1);
         assertThat(channel.isOpen()).isFalse();
         assertThat(service.ended).isTrue();
-        assertThat(room.taken()).isZero();
+        assertThat(budget.taken()).isZero();
     }
 
     @Test
     void aStreamThatIsRefusedWhenItHasBegunEnds() {
-        var channel = connect(service, new Room(Long.MAX_VALUE));
+        var channel = connect(service, new ResponseMemoryBudget(Long.MAX_VALUE));
         post(channel, WATCH + " ".repeat(16 << 20));
         assertThat(service.ended).isTrue();
         assertThat(String.join("", chunks(channel))).contains("received message larger than max");
@@ -127,13 +127,13 @@ final class UnreadStreamTest {
 
     @Test
     void whoHasReadAllHoldsNothingHoweverLongNothingHappens() {
-        var room = new Room(Long.MAX_VALUE);
-        var channel = connect(service, room);
+        var budget = new ResponseMemoryBudget(Long.MAX_VALUE);
+        var channel = connect(service, budget);
         takesMore(channel, false);
         watch(channel);
         takesMore(channel, true);
         assertThat(chunks(channel).size()).isEqualTo(MESSAGES);
-        assertThat(room.taken()).isZero();
+        assertThat(budget.taken()).isZero();
         passMinutes(channel, 60);
         assertThat(channel.isOpen()).isTrue();
         channel.finishAndReleaseAll();
@@ -141,7 +141,7 @@ final class UnreadStreamTest {
 
     @Test
     void aMessageForWhichThereIsNoRoomEndsTheStream() {
-        var channel = connect(service, new Room(LONG_BYTES / 2));
+        var channel = connect(service, new ResponseMemoryBudget(LONG_BYTES / 2));
         watch(channel);
         assertThat(chunks(channel).getFirst()).contains("answer is too large to be held");
         assertThat(service.ended).isTrue();
@@ -155,7 +155,7 @@ final class UnreadStreamTest {
 
     @Test
     void ofThePingsOfWhoReadsNothingTheLastIsAnswered() {
-        var channel = connect(service, new Room(Long.MAX_VALUE));
+        var channel = connect(service, new ResponseMemoryBudget(Long.MAX_VALUE));
         channel.pipeline().addFirst(new HttpServerCodec());
         var upgrade = """
                 GET /v3beta/watch HTTP/1.1
@@ -186,7 +186,7 @@ final class UnreadStreamTest {
                 .build();
         var unknown = UnknownFieldSet.newBuilder().addField(1000, field).build();
         var message = WatchResponse.newBuilder().setUnknownFields(unknown).build();
-        var channel = connect(new Watching(message), new Room(0));
+        var channel = connect(new Watching(message), new ResponseMemoryBudget(0));
         assertThatThrownBy(() -> watch(channel)).isInstanceOf(UncheckedIOException.class);
         assertThat(channel.isOpen()).isFalse();
     }

@@ -16,10 +16,10 @@ import dev.cetera.disk.Fault;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.engine.HandTurned.Settings;
+import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.Settings;
 import dev.cetera.node.spi.LogLimits;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.util.List;
@@ -31,7 +31,7 @@ class EngineTest {
 
     @Test
     void aNewMemberLeadsPublishesItselfAndSetsTheVersion() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             assertThat(member.published).isEqualTo(1);
             var members = member.engine.machine().members().now();
             assertThat(members.ids()).containsExactly(member.engine.memberId());
@@ -43,7 +43,7 @@ class EngineTest {
 
     @Test
     void aPutIsAnsweredOnceWhenItIsDurableAndApplied() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             var answer = member.put("a", "1");
             assertThat(member.engine.turn(Stage.RAFT)).isTrue();
             member.engine.turn(Stage.APPLY);
@@ -66,19 +66,19 @@ class EngineTest {
 
     @Test
     void whatIsAcknowledgedIsThereAfterAPowerLoss() throws Exception {
-        var member = HandTurned.started(disk);
+        var member = SteppedEngine.started(disk);
         var answer = member.put("a", "1");
         member.settle();
         assertThat(answer.values).hasSize(1);
 
-        try (var again = HandTurned.started(disk.crash())) {
+        try (var again = SteppedEngine.started(disk.crash())) {
             assertThat(again.get("a")).isEqualTo("1");
         }
     }
 
     @Test
     void beforeThereIsALeaderProposalsAndReadsWait() throws Exception {
-        try (var member = new HandTurned(disk, Settings.DEFAULTS)) {
+        try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("a", "1");
             var read = new Kept<Long>();
             member.engine.linearize(read);
@@ -98,7 +98,7 @@ class EngineTest {
 
     @Test
     void readsOfALoneLeaderAreAnsweredAtOnce() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             var read = new Kept<Long>();
             member.engine.linearize(read);
             assertThat(read.values).containsExactly(member.engine.appliedIndex());
@@ -107,8 +107,8 @@ class EngineTest {
 
     @Test
     void onceEverythingIsDoneNothingIsCounted() throws Exception {
-        try (var member = HandTurned.started(disk)) {
-            member.propose(HandTurned.grant(7, 50));
+        try (var member = SteppedEngine.started(disk)) {
+            member.propose(SteppedEngine.grant(7, 50));
             member.put("a", "1");
             assertThat(member.engine.outstanding().requests()).isEqualTo(2);
             assertThat(member.engine.outstanding().requestBytes()).isPositive();
@@ -124,13 +124,13 @@ class EngineTest {
                         .as("a view of the file before the commit")
                         .isEqualTo(1);
             }
-            assertThat(member.engine.outstanding()).isEqualTo(Outstanding.NOTHING);
+            assertThat(member.engine.outstanding()).isEqualTo(InFlightCounts.NOTHING);
         }
     }
 
     @Test
     void aRequestThatIsTooLargeIsRefused() throws Exception {
-        try (var member = HandTurned.started(disk, Settings.DEFAULTS.withMaxRequestBytes(200))) {
+        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withMaxRequestBytes(200))) {
             assertThat(member.put("a", "x".repeat(200)).refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
             var small = member.put("a", "x");
             member.settle();
@@ -141,7 +141,7 @@ class EngineTest {
     @Test
     void aRequestThatIsTooLargeForTheLogIsRefusedWhateverIsAllowed() throws Exception {
         try (var log = new LogLines("etcdserver");
-                var member = HandTurned.started(disk, Settings.DEFAULTS.withMaxRequestBytes(32 << 20))) {
+                var member = SteppedEngine.started(disk, Settings.DEFAULTS.withMaxRequestBytes(32 << 20))) {
             assertThat(log.lines)
                     .contains("MaxRequestBytes 33554432 exceeds maximum recommended size 10485696;"
                             + " requests beyond that are refused");
@@ -154,7 +154,7 @@ class EngineTest {
 
     @Test
     void beyondTheQuotaTheAlarmIsRaisedBeforeTheClientIsToldThatThereIsNoSpace() throws Exception {
-        try (var member = HandTurned.started(disk, Settings.DEFAULTS.withQuotaBytes(50_000))) {
+        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withQuotaBytes(50_000))) {
             var answer = member.put("a", "x".repeat(50_000));
             assertThat(answer.isOpen()).isTrue();
             member.settle();
@@ -179,8 +179,8 @@ class EngineTest {
     @Test
     void anUnusualQuotaIsSaidAtTheStart() throws Exception {
         try (var log = new LogLines("etcdserver")) {
-            HandTurned.started(disk, Settings.DEFAULTS.withQuotaBytes(-1)).close();
-            HandTurned.started(new FakeDisk(2), Settings.DEFAULTS.withQuotaBytes(9L << 30))
+            SteppedEngine.started(disk, Settings.DEFAULTS.withQuotaBytes(-1)).close();
+            SteppedEngine.started(new FakeDisk(2), Settings.DEFAULTS.withQuotaBytes(9L << 30))
                     .close();
             assertThat(log.lines)
                     .contains(
@@ -191,14 +191,14 @@ class EngineTest {
 
     @Test
     void aRequestThatIsRefusedWhenItIsAppliedIsToldOfOnceASecond() throws Exception {
-        try (var member = HandTurned.started(disk);
+        try (var member = SteppedEngine.started(disk);
                 var log = new LogLines("etcdserver")) {
             for (int i = 0; i < 3; i++) {
-                member.propose(HandTurned.put("key", "secret", 9));
+                member.propose(SteppedEngine.put("key", "secret", 9));
                 member.settle();
             }
             member.pass(1_000);
-            member.propose(HandTurned.put("key", "secret", 9));
+            member.propose(SteppedEngine.put("key", "secret", 9));
             member.settle();
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("failed to apply request,took 0s,request header:<ID:"))
@@ -210,7 +210,7 @@ class EngineTest {
 
     @Test
     void aRequestThatTakesTooLongIsGivenUpAndItsLateResultIsNotTold() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             var answer = member.put("a", "1");
             member.pass(6_999);
             member.engine.sweep();
@@ -229,9 +229,9 @@ class EngineTest {
 
     @Test
     void anEndedLeaseIsRevokedWithItsKeysAndItsLateKeepAliveHearsOfItThen() throws Exception {
-        try (var member = HandTurned.started(disk)) {
-            member.propose(HandTurned.grant(7, 5));
-            member.propose(HandTurned.put("a", "1", 7));
+        try (var member = SteppedEngine.started(disk)) {
+            member.propose(SteppedEngine.grant(7, 5));
+            member.propose(SteppedEngine.put("a", "1", 7));
             member.settle();
             var early = new Kept<Long>();
             member.pass(4_000);
@@ -260,8 +260,8 @@ class EngineTest {
 
     @Test
     void aLateKeepAliveIsGivenUpWhenTheRevocationHangs() throws Exception {
-        try (var member = HandTurned.started(disk)) {
-            member.propose(HandTurned.grant(7, 5));
+        try (var member = SteppedEngine.started(disk)) {
+            member.propose(SteppedEngine.grant(7, 5));
             member.settle();
             member.pass(5_001);
             var late = new Kept<Long>();
@@ -274,7 +274,7 @@ class EngineTest {
 
     @Test
     void aPhysicalCompactionIsAnsweredAtItsEndHoweverLongItTakes() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             member.put("a", "1");
             member.put("a", "2");
             member.settle();
@@ -297,8 +297,8 @@ class EngineTest {
 
     @Test
     void whatWaitsAtTheEndIsRefusedAndSoIsWhatComesLater() throws Exception {
-        var member = HandTurned.started(disk);
-        member.propose(HandTurned.grant(7, 5));
+        var member = SteppedEngine.started(disk);
+        member.propose(SteppedEngine.grant(7, 5));
         member.settle();
         member.pass(5_001);
         var keepAlive = new Kept<Long>();
@@ -319,21 +319,21 @@ class EngineTest {
     @Test
     void afterASnapshotTheMemberGoesOnFromIt() throws Exception {
         var settings = Settings.DEFAULTS.withSnapshotCount(20);
-        var member = HandTurned.started(disk, settings);
-        member.propose(HandTurned.grant(7, 50));
+        var member = SteppedEngine.started(disk, settings);
+        member.propose(SteppedEngine.grant(7, 50));
         for (int i = 0; i < 100; i++) {
-            member.propose(HandTurned.put("key" + i % 10, "value" + i, i % 2 == 0 ? 7 : 0));
+            member.propose(SteppedEngine.put("key" + i % 10, "value" + i, i % 2 == 0 ? 7 : 0));
             member.settle();
             member.pass(100);
             member.engine.commit();
         }
         member.engine.purge();
         member.settle();
-        assertThat(disk.list(HandTurned.SNAP).stream().filter(name -> name.endsWith(".snap")))
+        assertThat(disk.list(SteppedEngine.SNAP).stream().filter(name -> name.endsWith(".snap")))
                 .hasSizeBetween(2, 5);
 
         var after = disk.crash();
-        try (var again = new HandTurned(after, settings)) {
+        try (var again = new SteppedEngine(after, settings)) {
             assertThat(again.engine.appliedIndex()).as("from the snapshot").isGreaterThan(80);
             again.engine.tick();
             again.settle();
@@ -349,26 +349,26 @@ class EngineTest {
 
     @Test
     void filesThatCouldNotBeDeletedGoTheNextTime() throws Exception {
-        try (var member = HandTurned.started(disk, Settings.DEFAULTS.withSnapshotCount(10))) {
+        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withSnapshotCount(10))) {
             for (int i = 0; i < 100; i++) {
                 member.put("key", "value" + i);
                 member.settle();
             }
-            int before = disk.list(HandTurned.SNAP).size();
+            int before = disk.list(SteppedEngine.SNAP).size();
             disk.failAt(disk.operations() + 1, Fault.IO_ERROR);
             member.engine.purge();
             member.settle();
-            assertThat(disk.list(HandTurned.SNAP)).hasSize(before);
+            assertThat(disk.list(SteppedEngine.SNAP)).hasSize(before);
 
             member.engine.purge();
             member.settle();
-            assertThat(disk.list(HandTurned.SNAP)).hasSizeLessThan(before);
+            assertThat(disk.list(SteppedEngine.SNAP)).hasSizeLessThan(before);
         }
     }
 
     @Test
     void memoryOfCompactedRevisionsIsFreedWhenTheApplierIsIdle() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             for (int i = 0; i < 200; i++) {
                 member.put("key" + i, "x");
                 member.put("key" + i, "y");
@@ -387,7 +387,7 @@ class EngineTest {
 
     @Test
     void aSyncOfTheLogThatFailsEndsTheMemberAndAcknowledgesNothing() throws Exception {
-        var member = HandTurned.started(disk);
+        var member = SteppedEngine.started(disk);
         var before = member.put("a", "1");
         member.settle();
         assertThat(before.values).hasSize(1);
@@ -408,7 +408,7 @@ class EngineTest {
 
     @Test
     void aSyncOfTheLogThatTakesLongerThanASecondIsToldOf() throws Exception {
-        try (var member = HandTurned.started(disk);
+        try (var member = SteppedEngine.started(disk);
                 var log = new LogLines("wal")) {
             var millis = new AtomicLong(900);
             disk.skipSyncs(_ -> {
@@ -429,7 +429,7 @@ class EngineTest {
 
     @Test
     void aFailureIsToldOnceAndNothingAppliedLaterIsAcknowledged() throws Exception {
-        var member = HandTurned.started(disk);
+        var member = SteppedEngine.started(disk);
         var answer = member.put("a", "1");
         member.engine.turn(Stage.RAFT);
         member.engine.turn(Stage.WAL);
@@ -449,7 +449,7 @@ class EngineTest {
 
     @Test
     void aFullDiskDelaysTheBackendAndLosesNothing() throws Exception {
-        var member = HandTurned.started(disk);
+        var member = SteppedEngine.started(disk);
         member.engine.commit();
         member.settle();
         var answer = member.put("a", "1");
@@ -470,13 +470,13 @@ class EngineTest {
     @Test
     void aRequestWhoseTimeIsOverCountsAsFailed() throws Exception {
         int[] failed = {0};
-        var meters = new Meters() {
+        var meters = new NodeMetrics() {
             @Override
             public void proposalFailed() {
                 failed[0]++;
             }
         };
-        try (var member = new HandTurned(disk, Settings.DEFAULTS, _ -> {}, around -> around.withMeters(meters))) {
+        try (var member = new SteppedEngine(disk, Settings.DEFAULTS, _ -> {}, around -> around.withMeters(meters))) {
             var put = member.put("key", "value");
             member.pass(8_000);
             member.engine.sweep();
@@ -488,7 +488,7 @@ class EngineTest {
     @Test
     void aFullDiskIsTriedOnceInAWhileAndToldOfOnce() throws Exception {
         var settings = Settings.DEFAULTS.withSnapshotCount(100_000);
-        try (var member = new HandTurned(
+        try (var member = new SteppedEngine(
                         disk, settings, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
             member.engine.tick();
@@ -521,7 +521,7 @@ class EngineTest {
 
     @Test
     void whatTheFileLacksWhileTheDiskIsFullIsToldAtOnceAndEveryMinute() throws Exception {
-        try (var member = new HandTurned(
+        try (var member = new SteppedEngine(
                         disk, Settings.DEFAULTS, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
             member.engine.tick();
@@ -533,7 +533,7 @@ class EngineTest {
             member.put("key", "x".repeat(1_000_000));
             member.settle();
             commit(member);
-            var told = HandTurned.DB + " has no room: it ends at index " + end + ", and what follows up to index "
+            var told = SteppedEngine.DB + " has no room: it ends at index " + end + ", and what follows up to index "
                     + backend.consistentIndex() + " is in the log alone. Make room; a copy of this file lacks it";
             assertThat(lacking(log)).containsExactly(told);
             member.pass(59_000);
@@ -553,7 +553,7 @@ class EngineTest {
 
     @Test
     void whatTheFileLacksAfterAStopOnAFullDiskIsTold() throws Exception {
-        var member = HandTurned.started(disk);
+        var member = SteppedEngine.started(disk);
         member.put("key", "x".repeat(1_000_000));
         member.settle();
         disk.limitCapacity(disk.usedBytes());
@@ -565,7 +565,7 @@ class EngineTest {
 
     @Test
     void aSegmentOfTheLogThatFindsNoRoomIsNotTriedAgainSoon() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             disk.limitCapacity(disk.usedBytes());
             commit(member);
             long operations = disk.operations();
@@ -574,16 +574,16 @@ class EngineTest {
                 commit(member);
             }
             assertThat(disk.operations()).isEqualTo(operations);
-            assertThat(disk.list(HandTurned.WAL)).hasSize(1);
+            assertThat(disk.list(SteppedEngine.WAL)).hasSize(1);
 
             disk.limitCapacity(Long.MAX_VALUE);
             member.pass(10_000);
             commit(member);
-            assertThat(disk.list(HandTurned.WAL)).hasSize(2);
+            assertThat(disk.list(SteppedEngine.WAL)).hasSize(2);
         }
     }
 
-    private static void commit(HandTurned member) throws Exception {
+    private static void commit(SteppedEngine member) throws Exception {
         member.engine.commit();
         member.settle();
     }
@@ -594,7 +594,7 @@ class EngineTest {
 
     @Test
     void clientsAreRefusedWhileTooMuchWaitsForAFullDisk() throws Exception {
-        try (var member = new HandTurned(
+        try (var member = new SteppedEngine(
                 disk,
                 Settings.DEFAULTS,
                 _ -> {},
@@ -622,8 +622,8 @@ class EngineTest {
 
     @Test
     void aCompactionRestsOnAFullDiskToo() throws Exception {
-        try (var member =
-                        new HandTurned(disk, Settings.DEFAULTS, _ -> {}, around -> around.withContinueSoon(() -> {}));
+        try (var member = new SteppedEngine(
+                        disk, Settings.DEFAULTS, _ -> {}, around -> around.withContinueSoon(() -> {}));
                 var log = new LogLines("etcdserver")) {
             member.engine.tick();
             member.settle();
@@ -656,7 +656,7 @@ class EngineTest {
 
     @Test
     void memoryLetsGoOfWhatTheFileHas() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             member.put("key", "1");
             member.settle();
             assertThat(member.engine.machine().store().remembered()).isEqualTo(1);
@@ -668,7 +668,7 @@ class EngineTest {
 
     @Test
     void memoryLetsGoOfWhatTheLastCompactionHasRemoved() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             member.put("key", "1");
             member.put("key", "2");
             member.compact(3);
@@ -679,7 +679,7 @@ class EngineTest {
 
     @Test
     void aRevocationOfALeaseThatIsGoneIsRefused() throws Exception {
-        try (var member = HandTurned.started(disk)) {
+        try (var member = SteppedEngine.started(disk)) {
             var answer = member.propose(InternalRaftRequest.newBuilder()
                     .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9)));
             member.settle();

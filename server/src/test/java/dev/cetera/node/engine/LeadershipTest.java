@@ -3,9 +3,9 @@ package dev.cetera.node.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.node.LongWork;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.request.Desk;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Role;
 import dev.cetera.wal.WalOptions;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class LeadershipTest {
     @Test
     void threeFoundersElectOneOfThemAndReplicate() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var put = cluster.follower().put("key", "value");
             cluster.settle();
             assertThat(put.values).hasSize(1);
@@ -34,7 +34,7 @@ class LeadershipTest {
 
     @Test
     void foundersServeWithoutOneThatDoesNotAnswer() throws Exception {
-        try (var cluster = new Several("a", "b", "c")) {
+        try (var cluster = new InMemoryCluster("a", "b", "c")) {
             cluster.silence = true;
             cluster.one("a").start();
             cluster.one("b").start();
@@ -46,7 +46,7 @@ class LeadershipTest {
 
     @Test
     void theVersionRisesAsSoonAsTheLastFounderHasCome() throws Exception {
-        try (var cluster = new Several("a", "b", "c")) {
+        try (var cluster = new InMemoryCluster("a", "b", "c")) {
             cluster.one("a").start();
             cluster.one("b").start();
             cluster.untilLed();
@@ -60,7 +60,7 @@ class LeadershipTest {
 
     @Test
     void aDeadLeaderIsReplacedWithinTwoElectionTimeoutsAndComesBackAsAFollower() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var old = cluster.leader();
             var acknowledged = old.put("key", "value");
             cluster.settle();
@@ -83,14 +83,14 @@ class LeadershipTest {
 
     @Test
     void whoNeedsALeaderIsToldWhenThereHasBeenNoneForLong() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var apart = cluster.follower();
-            var desk = new Desk(apart.engine(), new LongWork(Runnable::run, apart.fatal::add));
+            var localNode = new LocalNode(apart.engine(), new BlockingExecutor(Runnable::run, apart.fatal::add));
             var told = new ArrayList<String>();
             Runnable takenBack = () -> told.add("taken back");
-            desk.whenLeaderless(() -> told.add("leaderless"));
-            desk.whenLeaderless(takenBack);
-            desk.notWhenLeaderless(takenBack);
+            localNode.whenLeaderless(() -> told.add("leaderless"));
+            localNode.whenLeaderless(takenBack);
+            localNode.notWhenLeaderless(takenBack);
             cluster.pass(10_000);
             cluster.cutOff(apart);
             cluster.pass(3_000);
@@ -102,7 +102,7 @@ class LeadershipTest {
 
     @Test
     void aLeaderWhoseDiskHangsStepsDownWhileItsTicksGoOn() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var hung = cluster.leader();
             hung.stuck.add(Engine.Stage.WAL);
             var put = hung.put("key", "value");
@@ -125,7 +125,7 @@ class LeadershipTest {
 
     @Test
     void aMemberThatIsAloneKeepsLeadingWithAHungDisk() throws Exception {
-        try (var cluster = Several.started("a")) {
+        try (var cluster = InMemoryCluster.started("a")) {
             var only = cluster.one("a");
             only.stuck.add(Engine.Stage.WAL);
             var put = only.put("key", "value");
@@ -140,7 +140,7 @@ class LeadershipTest {
 
     @Test
     void aFollowerWithASlowDiskDoesNotHoldUpTheQuorum() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             cluster.follower().stuck.add(Engine.Stage.WAL);
             var put = cluster.leader().put("key", "value");
             cluster.settle();
@@ -150,7 +150,7 @@ class LeadershipTest {
 
     @Test
     void aFollowerWhoseDiskHangsTakesOnlySoMuchIntoMemoryAndCatchesUpAfterwards() throws Exception {
-        try (var cluster = new Several("a", "b", "c")) {
+        try (var cluster = new InMemoryCluster("a", "b", "c")) {
             for (var one : cluster.all.values()) {
                 one.logLimits = LogLimits.DEFAULTS.withUnwrittenBytes(10_000);
                 one.start();
@@ -172,8 +172,8 @@ class LeadershipTest {
     }
 
     /// There is room for their logs, as there is where these have disks of their own.
-    private static Several withLittleMemoryForTheirBackends() throws Exception {
-        var cluster = new Several("a", "b", "c");
+    private static InMemoryCluster withLittleMemoryForTheirBackends() throws Exception {
+        var cluster = new InMemoryCluster("a", "b", "c");
         for (var one : cluster.all.values()) {
             one.logLimits = LogLimits.DEFAULTS.withPendingBytes(20_000);
             one.walOptions = new WalOptions(1 << 20);
@@ -316,14 +316,14 @@ class LeadershipTest {
         }
     }
 
-    private static boolean canRead(Several cluster) throws Exception {
+    private static boolean canRead(InMemoryCluster cluster) throws Exception {
         var read = cluster.leader().linearize();
         cluster.settle();
         return !read.values.isEmpty();
     }
 
     /// Does what the clock does in a member.
-    private static void commitAndPass(Several cluster, long millis) throws Exception {
+    private static void commitAndPass(InMemoryCluster cluster, long millis) throws Exception {
         for (long passed = 0; passed < millis; passed += 100) {
             for (var one : cluster.all.values()) {
                 if (one.engine != null) {
@@ -336,7 +336,7 @@ class LeadershipTest {
 
     @Test
     void ticksThatPileUpWhileTheLoopIsBusyCountOnce() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             long term = follower.engine().status().term();
             for (int i = 0; i < 200; i++) {
@@ -351,7 +351,7 @@ class LeadershipTest {
 
     @Test
     void aStoppedMemberThatGoesOnDoesNotDisturbTheLeader() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
             long term = leader.engine().status().term();
@@ -366,7 +366,7 @@ class LeadershipTest {
 
     @Test
     void aMemberThatIsSlowToConnectAfterItsStartDoesNotDisturbTheLeader() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
             long term = leader.engine().status().term();
@@ -386,7 +386,7 @@ class LeadershipTest {
 
     @Test
     void aProposalWaitsForALeader() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var old = cluster.leader();
             var follower = cluster.follower();
             old.kill();
@@ -409,7 +409,7 @@ class LeadershipTest {
 
     @Test
     void proposalsThatWaitKeepTheirOrder() throws Exception {
-        try (var cluster = new Several("a", "b", "c")) {
+        try (var cluster = new InMemoryCluster("a", "b", "c")) {
             for (var one : cluster.all.values()) {
                 one.start();
             }
@@ -429,7 +429,7 @@ class LeadershipTest {
 
     @Test
     void withoutALeaderAProposalIsGivenUpInTheEndAndNeverProposedLater() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             cluster.passOnly(_ -> false);
             cluster.pass(3_000);
@@ -445,7 +445,7 @@ class LeadershipTest {
 
     @Test
     void aProposalThatAnotherMemberPassesOnWaitsForALeaderToo() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
             var put = new Kept<Long>();
@@ -465,7 +465,7 @@ class LeadershipTest {
 
     @Test
     void nothingIsProposedTwice() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             for (int i = 0; i < 20; i++) {
                 var key = "key" + i;
                 var old = cluster.leader();
@@ -490,7 +490,7 @@ class LeadershipTest {
 
     @Test
     void leadershipMovesToTheMemberThatWasChosen() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             for (var target : cluster.all.values()) {
                 var moved = new Kept<Long>();
                 cluster.leader().engine().transferLeader(target.id(), moved);
@@ -503,7 +503,7 @@ class LeadershipTest {
 
     @Test
     void onlyTheLeaderHandsOver() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var moved = new Kept<Long>();
             cluster.follower().engine().transferLeader(cluster.follower().id(), moved);
             assertThat(moved.refusals).containsExactly(Refusal.NOT_LEADER);
@@ -512,7 +512,7 @@ class LeadershipTest {
 
     @Test
     void aTransferToAMemberThatIsDownIsGivenUpAndTheLeaderGoesOn() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var down = cluster.follower();
             long id = down.id();
@@ -538,7 +538,7 @@ class LeadershipTest {
 
     @Test
     void aProposalOfALeaderWithoutAQuorumTimesOutForLackOfAConnection() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             cluster.cutOff(leader);
             var put = leader.put("key", "value");
@@ -551,7 +551,7 @@ class LeadershipTest {
 
     @Test
     void aProposalFromBeforeTheElectionIsSaidToHaveMetAFailedLeader() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var old = cluster.leader();
             var next = cluster.follower();
             old.kill();

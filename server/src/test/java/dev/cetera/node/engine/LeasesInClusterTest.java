@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.engine.HandTurned.Kept;
+import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message.Payload;
 import dev.cetera.raft.Message.Propose;
@@ -17,23 +17,23 @@ import org.junit.jupiter.api.Test;
 
 /// Leases over changes of leader: none is lost, and none ends before its time.
 class LeasesInClusterTest {
-    private static void grantTo(Several cluster, long lease, long seconds, String key) throws Exception {
+    private static void grantTo(InMemoryCluster cluster, long lease, long seconds, String key) throws Exception {
         var granted = new Kept<Outcome<? extends Message>>();
-        cluster.leader().engine().propose(HandTurned.grant(lease, seconds), granted);
+        cluster.leader().engine().propose(SteppedEngine.grant(lease, seconds), granted);
         cluster.settle();
-        cluster.leader().engine().propose(HandTurned.put(key, "value", lease), new Kept<>());
+        cluster.leader().engine().propose(SteppedEngine.put(key, "value", lease), new Kept<>());
         cluster.settle();
         assertThat(granted.values).hasSize(1);
         assertThat(cluster.leader().get(key)).isEqualTo("value");
     }
 
-    private static boolean has(Several.One one, long lease) {
+    private static boolean has(InMemoryCluster.One one, long lease) {
         return one.engine().machine().leases().exists(lease);
     }
 
     @Test
     void onlyTheLeaderCountsAndEverybodyRevokes() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             for (var one : cluster.all.values()) {
                 assertThat(one.engine().machine().leases().isPrimary()).isEqualTo(one.leads());
@@ -58,7 +58,7 @@ class LeasesInClusterTest {
 
     @Test
     void whileRevocationsWouldBeRefusedNoneIsProposed() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             var leader = cluster.leader();
             leader.propose(corrupt(AlarmAction.ACTIVATE));
@@ -77,7 +77,7 @@ class LeasesInClusterTest {
 
     @Test
     void aNewLeaderStartsEveryLeaseAfreshWithAnElectionTimeoutMore() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             cluster.pass(4_000);
             var next = cluster.follower();
@@ -95,7 +95,7 @@ class LeasesInClusterTest {
 
     @Test
     void anEmptyEntryInTheMiddleOfATermStartsNoLeaseAfresh() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             cluster.pass(3_000);
             var leader = cluster.leader();
@@ -108,7 +108,7 @@ class LeasesInClusterTest {
 
     @Test
     void aLeaderThatIsOneNoMoreStopsCountingAtOnce() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 50, "key");
             var old = cluster.leader();
             var next = cluster.follower();
@@ -121,7 +121,7 @@ class LeasesInClusterTest {
 
     @Test
     void aLeaderThatWasStoppedRevokesNothingByItsOldClock() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             var old = cluster.leader();
             old.paused = true;
@@ -152,7 +152,7 @@ class LeasesInClusterTest {
 
     @Test
     void aRevocationThatComesTooLateForItsTermGoesNowhere() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             grantTo(cluster, 7, 5, "key");
             var old = cluster.leader();
             var next = cluster.follower();

@@ -17,8 +17,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.engine.HandTurned.Settings;
+import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
 /// Without room, what makes room goes on.
@@ -53,7 +53,7 @@ class NoSpaceTest {
                 .build();
     }
 
-    private static Kept<Outcome<? extends Message>> ask(HandTurned member, InternalRaftRequest.Builder request)
+    private static Kept<Outcome<? extends Message>> ask(SteppedEngine member, InternalRaftRequest.Builder request)
             throws Exception {
         var kept = member.propose(request);
         member.settle();
@@ -67,9 +67,9 @@ class NoSpaceTest {
         return !refusedLater && !kept.refusals.contains(Refusal.NO_SPACE);
     }
 
-    private static void expectThatOnlyGrowthIsRefused(HandTurned member) throws Exception {
-        assertThat(hasRoom(ask(member, HandTurned.put("key", "value", 0)))).isFalse();
-        assertThat(hasRoom(ask(member, HandTurned.grant(7, 60)))).isFalse();
+    private static void expectThatOnlyGrowthIsRefused(SteppedEngine member) throws Exception {
+        assertThat(hasRoom(ask(member, SteppedEngine.put("key", "value", 0)))).isFalse();
+        assertThat(hasRoom(ask(member, SteppedEngine.grant(7, 60)))).isFalse();
         assertThat(hasRoom(ask(member, txn(delete(), put())))).isFalse();
         assertThat(hasRoom(ask(member, txn(nested(put()))))).isFalse();
         assertThat(hasRoom(ask(member, txn(nested(read(), nested(put())))))).isFalse();
@@ -88,8 +88,9 @@ class NoSpaceTest {
 
     @Test
     void underTheAlarmOnlyGrowthIsRefused() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1))) {
-            assertThat(hasRoom(ask(member, HandTurned.put("key", "value", 0)))).isTrue();
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
+            assertThat(hasRoom(ask(member, SteppedEngine.put("key", "value", 0))))
+                    .isTrue();
             assertThat(ask(member, alarm(AlarmAction.ACTIVATE)).values).hasSize(1);
             expectThatOnlyGrowthIsRefused(member);
         }
@@ -105,7 +106,7 @@ class NoSpaceTest {
 
     @Test
     void thatAnAlarmIsOverIsSaidInEtcdsWords() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1));
+        try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
             ask(member, alarm(AlarmAction.ACTIVATE));
             ask(member, alarm(AlarmAction.DEACTIVATE));
@@ -117,7 +118,7 @@ class NoSpaceTest {
 
     @Test
     void beyondTheQuotaOnlyGrowthIsRefusedAndTheAlarmIsRaised() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1), Settings.DEFAULTS.withQuotaBytes(1))) {
+        try (var member = SteppedEngine.started(new FakeDisk(1), Settings.DEFAULTS.withQuotaBytes(1))) {
             expectThatOnlyGrowthIsRefused(member);
             assertThat(member.engine.machine().alarms().raised(AlarmType.NOSPACE))
                     .isTrue();

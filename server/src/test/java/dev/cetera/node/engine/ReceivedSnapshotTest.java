@@ -10,8 +10,8 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.Follower.Lagging;
-import dev.cetera.node.engine.Follower.Scene;
+import dev.cetera.node.engine.ScriptedFollower.Lagging;
+import dev.cetera.node.engine.ScriptedFollower.Scene;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
@@ -28,12 +28,12 @@ import org.junit.jupiter.api.Test;
 class ReceivedSnapshotTest {
     private final Scene scene;
     private final FakeDisk disk;
-    private final Follower member;
+    private final ScriptedFollower member;
 
     ReceivedSnapshotTest() throws Exception {
         scene = Scene.of(Lagging.FOLLOWED);
         disk = scene.disk().kill();
-        member = new Follower(scene, disk);
+        member = new ScriptedFollower(scene, disk);
         member.settle();
     }
 
@@ -51,7 +51,7 @@ class ReceivedSnapshotTest {
     }
 
     private List<String> arrived() throws IOException {
-        return disk.list(HandTurned.SNAP).stream()
+        return disk.list(SteppedEngine.SNAP).stream()
                 .filter(name -> name.startsWith("tmp") || name.endsWith(".snap.db"))
                 .toList();
     }
@@ -286,11 +286,11 @@ class ReceivedSnapshotTest {
         turn(Stage.RAFT);
         turn(Stage.WAL);
         turn(Stage.APPLY);
-        assertThat(disk.list(HandTurned.SNAP))
+        assertThat(disk.list(SteppedEngine.SNAP))
                 .filteredOn(name -> name.endsWith(".snap"))
                 .hasSize(1);
         member.settle();
-        assertThat(disk.list(HandTurned.SNAP))
+        assertThat(disk.list(SteppedEngine.SNAP))
                 .as("its own was waiting to be saved")
                 .filteredOn(name -> name.endsWith(".snap"))
                 .hasSize(2);
@@ -299,7 +299,7 @@ class ReceivedSnapshotTest {
         assertThat(member.get("after3")).isEqualTo("value");
         member.engine.purge();
         member.settle();
-        try (var again = new Follower(scene, disk.kill())) {
+        try (var again = new ScriptedFollower(scene, disk.kill())) {
             again.settle();
             assertThat(again.get("after3")).isEqualTo("value");
         }

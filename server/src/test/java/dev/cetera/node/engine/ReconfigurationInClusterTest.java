@@ -7,8 +7,8 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipRefusal;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.raft.Reconfigured;
+import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.ConfChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,26 +17,26 @@ import org.junit.jupiter.api.Test;
 
 /// Members that come and go, as raft and everybody else gets to know.
 class ReconfigurationInClusterTest {
-    private static Kept<Reconfigured> change(Several.One at, LongFunction<ConfChange> change) {
-        var answer = new Kept<Reconfigured>();
+    private static Kept<ConfChangeResult> change(InMemoryCluster.One at, LongFunction<ConfChange> change) {
+        var answer = new Kept<ConfChangeResult>();
         at.engine().reconfigure(change, answer);
         return answer;
     }
 
-    private static Kept<Reconfigured> remove(Several.One at, long member) {
+    private static Kept<ConfChangeResult> remove(InMemoryCluster.One at, long member) {
         return change(at, id -> Members.remove(id, member));
     }
 
     @Test
     void aChangeThroughAnyMemberIsAnsweredWithTheMembersAfterItAndEverybodyIsTold() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             var added = change(follower, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
             cluster.settle();
             assertThat(added.values)
                     .singleElement()
                     .isInstanceOfSatisfying(
-                            Reconfigured.Done.class,
+                            ConfChangeResult.Done.class,
                             done -> assertThat(done.now().ids()).contains(77L).hasSize(4));
             cluster.pass(100);
             for (var one : cluster.all.values()) {
@@ -48,14 +48,14 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aChangeThatAllRefuseIsAnsweredWithTheReasonAndChangesNothing() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var twice = change(leader, id -> Members.add(id, Member.of(77, List.of("http://a:2380"), "")));
             cluster.settle();
-            assertThat(twice.values).containsExactly(new Reconfigured.Refused(MembershipRefusal.PEER_URL_EXISTS));
+            assertThat(twice.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.PEER_URL_EXISTS));
             var unknown = remove(leader, 99);
             cluster.settle();
-            assertThat(unknown.values).containsExactly(new Reconfigured.Refused(MembershipRefusal.ID_NOT_FOUND));
+            assertThat(unknown.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.ID_NOT_FOUND));
             cluster.pass(100);
             for (var one : cluster.all.values()) {
                 assertThat(one.engine().confState().voters()).hasSize(3);
@@ -69,7 +69,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aRemovedMemberStopsASecondAfterItHasLearnedSoAndTheOthersNoLongerListen() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var gone = cluster.follower();
             var removed = remove(cluster.leader(), gone.id());
             cluster.settle();
@@ -88,7 +88,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aRemovedMemberThatWasNotThereLearnsItFromTheOthersAndWhenItStartsAgainFromItsOwnLog() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var gone = cluster.follower();
             gone.engine().removed();
             gone.engine().removed();
@@ -106,7 +106,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aLeaderThatIsRemovedHandsOverAndStops() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var gone = cluster.leader();
             var removed = remove(gone, gone.id());
             cluster.settle();
@@ -122,7 +122,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void oneOfTwoCanBeRemovedAndTheOtherGoesOnAlone() throws Exception {
-        try (var cluster = Several.started("a", "b")) {
+        try (var cluster = InMemoryCluster.started("a", "b")) {
             var stays = cluster.leader();
             var gone = cluster.follower();
             var removed = remove(stays, gone.id());
@@ -136,7 +136,7 @@ class ReconfigurationInClusterTest {
     /// The one that is removed has applied all that is committed with its removal, and told its clients.
     @Test
     void whoGoesOnAloneAnswersNoReadBeforeItHasAppliedWhatTheOtherMayHaveAcknowledged() throws Exception {
-        try (var cluster = Several.started("a", "b")) {
+        try (var cluster = InMemoryCluster.started("a", "b")) {
             var stays = cluster.leader();
             long before = stays.engine().appliedIndex();
             var reads = new ArrayList<Kept<Long>>();
@@ -156,7 +156,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aSecondChangeWhileOneIsUnderWayIsRefused() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var first = change(leader, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
             var second = change(leader, id -> Members.add(id, Member.of(78, List.of("http://e:2380"), "")));
@@ -168,7 +168,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aChangeWaitsForALeaderAndIsGivenUpWithoutOne() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             cluster.passOnly(_ -> false);
             cluster.pass(3_000);
@@ -189,7 +189,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void aSnapshotHoldsRaftsOwnConfiguration() throws Exception {
-        try (var cluster = Several.started("a")) {
+        try (var cluster = InMemoryCluster.started("a")) {
             var first = cluster.one("a");
             var learner = new Member(77, List.of("http://b:2380"), "", List.of(), true);
             change(first, id -> Members.add(id, learner));
@@ -207,7 +207,7 @@ class ReconfigurationInClusterTest {
 
     @Test
     void messagesThatMakeNoSenseHereDoNotComeIn() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
             assertThat(leader.engine().receive(new dev.cetera.raft.Message.TimeoutNow(99, follower.id(), 50)))

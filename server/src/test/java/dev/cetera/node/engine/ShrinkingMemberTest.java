@@ -2,18 +2,18 @@ package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.bolt.Shrinking;
+import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.node.engine.HandTurned.Settings;
+import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
 class ShrinkingMemberTest {
-    private static final Shrinking SHRINKING = new Shrinking(16 << 10, 0.3, 32 << 10, 256 << 10);
+    private static final ShrinkPolicy SHRINKING = new ShrinkPolicy(16 << 10, 0.3, 32 << 10, 256 << 10);
 
     @Test
     void aMemberThatNobodyAsksForAnythingMakesItsFileShorter() throws Exception {
         var disk = new FakeDisk(1);
-        try (var member = HandTurned.started(disk, Settings.DEFAULTS.withShrinking(SHRINKING))) {
+        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withShrinking(SHRINKING))) {
             var backend = member.engine.machine().backend();
             for (int i = 0; i < 600; i++) {
                 var _ = member.put("key" + i % 100, "v".repeat(1_000));
@@ -28,7 +28,7 @@ class ShrinkingMemberTest {
             }
             assertThat(before).isGreaterThan(600_000);
             assertThat(backend.size()).isLessThan(250_000);
-            assertThat(disk.size(HandTurned.DB)).isLessThan(before / 2);
+            assertThat(disk.size(SteppedEngine.DB)).isLessThan(before / 2);
             assertThat(member.get("key7")).isEqualTo("v".repeat(1_000));
             long quiet = disk.operations();
             beat(member);
@@ -37,7 +37,7 @@ class ShrinkingMemberTest {
         }
     }
 
-    private static void beat(HandTurned member) throws Exception {
+    private static void beat(SteppedEngine member) throws Exception {
         member.pass(100);
         member.engine.commit();
         member.settle();

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
-import dev.cetera.node.engine.Follower.Lagging;
-import dev.cetera.node.engine.Follower.Scene;
+import dev.cetera.node.engine.ScriptedFollower.Lagging;
+import dev.cetera.node.engine.ScriptedFollower.Scene;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,7 +21,7 @@ class SnapshotCrashTest {
     private static final int ENTRIES = 3;
 
     /// @return whether it came to the end
-    private static boolean run(Follower member) throws Exception {
+    private static boolean run(ScriptedFollower member) throws Exception {
         member.settle();
         member.receive();
         member.settle();
@@ -32,10 +32,10 @@ class SnapshotCrashTest {
         return member.fatal.isEmpty();
     }
 
-    private record Reference(long before, long installed, long last, Follower whole) {}
+    private record Reference(long before, long installed, long last, ScriptedFollower whole) {}
 
     private static Reference reference(Scene scene) throws Exception {
-        var member = new Follower(scene, scene.disk().kill());
+        var member = new ScriptedFollower(scene, scene.disk().kill());
         member.settle();
         long before = member.revision();
         member.receive();
@@ -50,7 +50,7 @@ class SnapshotCrashTest {
 
     private static long operations(Scene scene) throws Exception {
         var disk = scene.disk().kill();
-        try (var member = new Follower(scene, disk)) {
+        try (var member = new ScriptedFollower(scene, disk)) {
             long before = disk.operations();
             run(member);
             return disk.operations() - before;
@@ -77,7 +77,7 @@ class SnapshotCrashTest {
             throws Exception {
         var disk = scene.disk().kill();
         breakage.accept(disk);
-        var member = new Follower(scene, disk);
+        var member = new ScriptedFollower(scene, disk);
         disk.failAt(disk.operations() + n, fault);
         try {
             run(member);
@@ -90,7 +90,7 @@ class SnapshotCrashTest {
     }
 
     private static void startsAgain(Scene scene, Reference reference, FakeDisk disk, long promised) throws Exception {
-        try (var member = new Follower(scene, disk)) {
+        try (var member = new ScriptedFollower(scene, disk)) {
             member.settle();
             assertThat(member.engine.status().lastIndex())
                     .as("what was promised")
@@ -105,14 +105,15 @@ class SnapshotCrashTest {
             assertThat(member.hash(0)).isEqualTo(reference.whole().hash(0));
             assertNothingIsLeft(disk);
         }
-        try (var again = new Follower(scene, disk)) {
+        try (var again = new ScriptedFollower(scene, disk)) {
             again.settle();
             assertThat(again.hash(0)).isEqualTo(reference.whole().hash(0));
         }
     }
 
     private static void assertNothingIsLeft(FakeDisk disk) throws IOException {
-        assertThat(disk.list(HandTurned.SNAP)).noneMatch(name -> name.startsWith("tmp") || name.endsWith(".snap.db"));
+        assertThat(disk.list(SteppedEngine.SNAP))
+                .noneMatch(name -> name.startsWith("tmp") || name.endsWith(".snap.db"));
     }
 
     @ParameterizedTest

@@ -7,17 +7,17 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.node.engine.Several.One;
+import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.node.spi.LogLimits;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class SnapshotTest {
     /// Three members, one of which has missed so much that the log no longer has it.
-    private static Several oneFarBehind() throws Exception {
-        var cluster = new Several("a", "b", "c");
+    private static InMemoryCluster oneFarBehind() throws Exception {
+        var cluster = new InMemoryCluster("a", "b", "c");
         for (var one : cluster.all.values()) {
-            one.config = HandTurned.Settings.DEFAULTS
+            one.config = SteppedEngine.Settings.DEFAULTS
                     .withSnapshotCount(20)
                     .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
                     .config(one.name, one.peerUrl);
@@ -36,7 +36,7 @@ class SnapshotTest {
         return cluster;
     }
 
-    private static One behind(Several cluster) {
+    private static One behind(InMemoryCluster cluster) {
         return cluster.all.values().stream()
                 .min(java.util.Comparator.comparingLong(one -> one.engine().appliedIndex()))
                 .orElseThrow();
@@ -59,7 +59,7 @@ class SnapshotTest {
             assertThat(behind.get("after")).isEqualTo("2");
             assertThat(behind.engine().machine().store().hashKv(0))
                     .isEqualTo(leader.engine().machine().store().hashKv(0));
-            assertThat(behind.disk.list(HandTurned.SNAP)).noneMatch(name -> name.endsWith(".snap.db"));
+            assertThat(behind.disk.list(SteppedEngine.SNAP)).noneMatch(name -> name.endsWith(".snap.db"));
         }
     }
 
@@ -67,8 +67,8 @@ class SnapshotTest {
     void whatWasReplacedIsReplacedInAllItsParts() throws Exception {
         try (var cluster = oneFarBehind()) {
             var behind = behind(cluster);
-            cluster.leader().propose(HandTurned.grant(77, 500));
-            cluster.leader().propose(HandTurned.put("leased", "x", 77));
+            cluster.leader().propose(SteppedEngine.grant(77, 500));
+            cluster.leader().propose(SteppedEngine.put("leased", "x", 77));
             cluster.leader()
                     .propose(InternalRaftRequest.newBuilder()
                             .setAlarm(AlarmRequest.newBuilder()
@@ -144,7 +144,7 @@ class SnapshotTest {
     }
 
     /// One whose leader has accepted a compaction that rests.
-    private static Several inTheMiddleOfACompaction() throws Exception {
+    private static InMemoryCluster inTheMiddleOfACompaction() throws Exception {
         var cluster = oneFarBehind();
         cluster.leader().compactionsHeld = true;
         cluster.leader()
@@ -221,7 +221,7 @@ class SnapshotTest {
 
     @Test
     void largeEntriesBringASnapshotEarlierAndFewerOfThemStay() throws Exception {
-        try (var cluster = new Several("a")) {
+        try (var cluster = new InMemoryCluster("a")) {
             var one = cluster.one("a");
             one.logLimits = new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE);
             one.start();
@@ -234,14 +234,14 @@ class SnapshotTest {
             long last = one.engine().status().lastIndex();
             assertThat(last - before).isEqualTo(50);
             assertThat(last - one.engine().firstIndex()).isLessThan(30);
-            assertThat(one.disk.list(HandTurned.SNAP))
+            assertThat(one.disk.list(SteppedEngine.SNAP))
                     .as("though 1000 entries may come between two")
                     .filteredOn(name -> name.endsWith(".snap"))
                     .hasSize(2);
         }
     }
 
-    private static void many(Several cluster, int puts) throws Exception {
+    private static void many(InMemoryCluster cluster, int puts) throws Exception {
         for (int i = 0; i < puts; i++) {
             cluster.leader().put("many" + i, "value");
             cluster.settle();

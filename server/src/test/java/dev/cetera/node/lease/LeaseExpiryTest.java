@@ -4,28 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
-import dev.cetera.node.engine.HandTurned;
+import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.raft.Proposer;
-import dev.cetera.node.raft.RequestIds;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.raft.RequestIdGenerator;
+import dev.cetera.node.spi.NodeMetrics;
 import org.junit.jupiter.api.Test;
 
 class LeaseExpiryTest {
     /// A member that is behind refuses all of them at once, and tries again at each check.
     @Test
     void revocationsThatFailAreToldOfOnceASecond() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1));
+        try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
             for (int lease = 1; lease <= 500; lease++) {
-                member.propose(HandTurned.grant(lease, 5));
+                member.propose(SteppedEngine.grant(lease, 5));
             }
             member.settle();
             member.pass(6_000);
             var time = member.time();
             var machine = member.engine.machine();
-            var config = HandTurned.Settings.DEFAULTS.config();
-            var behind = new Proposer(config, 1, time, new RequestIds(1, 0), machine, _ -> {}, () -> true);
-            var expiry = new LeaseExpiry(machine.leases(), machine.alarms(), behind, time, Meters.NONE);
+            var config = SteppedEngine.Settings.DEFAULTS.config();
+            var behind = new Proposer(config, 1, time, new RequestIdGenerator(1, 0), machine, _ -> {}, () -> true);
+            var expiry = new LeaseExpiry(machine.leases(), machine.alarms(), behind, time, NodeMetrics.NONE);
             expiry.promoted(1);
             for (int second = 1; second <= 2; second++) {
                 expiry.revokeEnded(time.nanos());

@@ -31,17 +31,17 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
-import dev.cetera.apply.Applied;
+import dev.cetera.apply.ApplyResult;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Caller;
-import dev.cetera.node.apply.SlowRequests;
-import dev.cetera.node.engine.HandTurned.Kept;
+import dev.cetera.node.apply.SlowRequestLogger;
+import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
-import dev.cetera.token.SimpleTokens;
-import dev.cetera.token.Tokens;
+import dev.cetera.token.SimpleTokenProvider;
+import dev.cetera.token.TokenProvider;
 import io.grpc.Metadata;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
@@ -55,11 +55,11 @@ class AuthAdvisoriesTest {
     private static final String DENIED = Refusal.PERMISSION_DENIED.text();
     private static final String NOBODY = Refusal.USER_EMPTY.text();
 
-    private GuardedMember member;
+    private AuthFixture member;
 
     @BeforeEach
     void open() throws Exception {
-        member = new GuardedMember();
+        member = new AuthFixture();
         member.user("u", Permission.Type.READWRITE, "k", "l");
         member.user("writer", Permission.Type.WRITE, "k", "l");
         put("k1", 0);
@@ -73,7 +73,7 @@ class AuthAdvisoriesTest {
     }
 
     private void put(String key, long lease) throws Exception {
-        var headers = member.desk.asksWho() ? member.as("root") : GuardedMember.nobody();
+        var headers = member.desk.asksWho() ? member.as("root") : AuthFixture.nobody();
         assertThat(told("KV/Put", putRequest(key).setLease(lease).build(), headers))
                 .isEmpty();
     }
@@ -113,7 +113,7 @@ class AuthAdvisoriesTest {
                         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("secret")))
             }) {
                 assertThat(told("KV/Txn", nested(op, depth), member.as("u"))).isEqualTo(DENIED);
-                assertThat(told("KV/Txn", nested(op, depth), GuardedMember.nobody()))
+                assertThat(told("KV/Txn", nested(op, depth), AuthFixture.nobody()))
                         .isEqualTo(NOBODY);
             }
         }
@@ -126,14 +126,14 @@ class AuthAdvisoriesTest {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.NOSPACE)
                 .build();
-        assertThat(told("Maintenance/Alarm", alarm, GuardedMember.nobody())).isEqualTo(NOBODY);
+        assertThat(told("Maintenance/Alarm", alarm, AuthFixture.nobody())).isEqualTo(NOBODY);
         assertThat(told("Maintenance/Alarm", alarm, member.as("u"))).isEqualTo(DENIED);
         assertThat(member.desk.alarms()).isEmpty();
         var compact = CompactionRequest.newBuilder().setRevision(2).build();
-        assertThat(told("KV/Compact", compact, GuardedMember.nobody())).isEqualTo(NOBODY);
+        assertThat(told("KV/Compact", compact, AuthFixture.nobody())).isEqualTo(NOBODY);
         assertThat(told("KV/Compact", compact, member.as("u"))).isEqualTo(DENIED);
         var grant = LeaseGrantRequest.newBuilder().setTTL(10).build();
-        assertThat(told("Lease/LeaseGrant", grant, GuardedMember.nobody())).isEqualTo(NOBODY);
+        assertThat(told("Lease/LeaseGrant", grant, AuthFixture.nobody())).isEqualTo(NOBODY);
     }
 
     /// GHSA-xg4h-6gfc-h4m8: the right to one key was taken for that to all keys from it on.
@@ -168,7 +168,7 @@ class AuthAdvisoriesTest {
         put("secret", 5);
         var keys = LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
         assertThat(told("Lease/LeaseTimeToLive", keys, member.as("u"))).isEqualTo(DENIED);
-        assertThat(told("Lease/LeaseTimeToLive", keys, GuardedMember.nobody())).isEqualTo(NOBODY);
+        assertThat(told("Lease/LeaseTimeToLive", keys, AuthFixture.nobody())).isEqualTo(NOBODY);
         var shown = member.call("Lease/LeaseTimeToLive", keys, member.as("root"));
         assertThat(LeaseTimeToLiveResponse.parseFrom(shown.messages().getFirst())
                         .getKeysList())
@@ -182,11 +182,11 @@ class AuthAdvisoriesTest {
         var add = AuthUserAddRequest.newBuilder().setName("short").setPassword("x");
         assertThat(told("Auth/UserAdd", add.build(), member.as("root"))).isEmpty();
         var asks = AuthenticateRequest.newBuilder().setName("short");
-        assertThat(told("Auth/Authenticate", asks.setPassword("x").build(), GuardedMember.nobody()))
+        assertThat(told("Auth/Authenticate", asks.setPassword("x").build(), AuthFixture.nobody()))
                 .isEmpty();
         try (var log = new LogLines("etcdserver")) {
             for (var guess : new String[] {"", "X", "xx", "x ", "x\0"}) {
-                assertThat(told("Auth/Authenticate", asks.setPassword(guess).build(), GuardedMember.nobody()))
+                assertThat(told("Auth/Authenticate", asks.setPassword(guess).build(), AuthFixture.nobody()))
                         .as("guess '%s'", guess)
                         .isEqualTo(Refusal.AUTH_FAILED.text());
             }
@@ -219,8 +219,8 @@ class AuthAdvisoriesTest {
             for (var request : requests) {
                 var built = request.build();
                 var applied =
-                        new Applied.Account(1, new Outcome.Done<>(AuthUserAddResponse.getDefaultInstance()), built);
-                SlowRequests.tellOfSlowApply(
+                        new ApplyResult.Account(1, new Outcome.Done<>(AuthUserAddResponse.getDefaultInstance()), built);
+                SlowRequestLogger.tellOfSlowApply(
                         1_000_000_000, new Entry(1, 1, EntryType.NORMAL, built.toByteArray()), applied);
             }
             assertThat(log.lines).hasSize(3).noneMatch(line -> line.contains("verysecret"));
@@ -269,8 +269,8 @@ class AuthAdvisoriesTest {
 
     @Test
     void whoWatchedBeforeAnybodyWasAskedDoesNotGoOn() throws Exception {
-        try (var fresh = new GuardedMember()) {
-            var open = fresh.open("Watch/Watch", GuardedMember.nobody());
+        try (var fresh = new AuthFixture()) {
+            var open = fresh.open("Watch/Watch", AuthFixture.nobody());
             open.send(create("k", "l"));
             fresh.enable();
             var last = WatchResponse.parseFrom(open.told().messages().getLast());
@@ -289,9 +289,9 @@ class AuthAdvisoriesTest {
         assertThat(told("KV/Range", range("k1", "").build(), before)).isEqualTo(Refusal.INVALID_TOKEN.text());
         var old =
                 AuthenticateRequest.newBuilder().setName("u").setPassword("pw").build();
-        assertThat(told("Auth/Authenticate", old, GuardedMember.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(told("Auth/Authenticate", old, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
         var fresh = old.toBuilder().setPassword("other").build();
-        assertThat(told("Auth/Authenticate", fresh, GuardedMember.nobody())).isEmpty();
+        assertThat(told("Auth/Authenticate", fresh, AuthFixture.nobody())).isEmpty();
     }
 
     @Test
@@ -317,9 +317,9 @@ class AuthAdvisoriesTest {
                                 .setRole("u")),
                 com.google.protobuf.Message.class,
                 change);
-        member.desk.as(new Caller.Named("u")).put(putRequest("k1").build(), kept);
+        member.desk.as(new Caller.User("u")).put(putRequest("k1").build(), kept);
         member.desk
-                .as(new Caller.Dated("u", member.desk.authRevision()))
+                .as(new Caller.UserAtRevision("u", member.desk.authRevision()))
                 .put(putRequest("k1").build(), kept);
         member.settle();
         assertThat(kept.values).hasSize(1);
@@ -330,8 +330,8 @@ class AuthAdvisoriesTest {
 
     @Test
     void whatIsNoTokenIsRefusedEvenWhileNobodyIsAsked() throws Exception {
-        try (var fresh = new GuardedMember()) {
-            for (var headers : new Metadata[] {GuardedMember.bearing("garbage"), GuardedMember.bearing("a.1")}) {
+        try (var fresh = new AuthFixture()) {
+            for (var headers : new Metadata[] {AuthFixture.bearing("garbage"), AuthFixture.bearing("a.1")}) {
                 assertThat(fresh.call("KV/Range", range("k", "").build(), headers)
                                 .text())
                         .isEqualTo(Refusal.INVALID_TOKEN.text());
@@ -344,7 +344,7 @@ class AuthAdvisoriesTest {
 
     @Test
     void aTokenOfAnEntryThatIsNotAppliedHereIsWaitedForAndNotForEver() throws Exception {
-        var open = member.open("KV/Range", GuardedMember.bearing("letters.1000000"));
+        var open = member.open("KV/Range", AuthFixture.bearing("letters.1000000"));
         open.send(range("k1", "").build());
         open.listener.onHalfClose();
         member.settle();
@@ -358,7 +358,7 @@ class AuthAdvisoriesTest {
     @Test
     void aTokenThatNobodyUsesEnds() throws Exception {
         var now = new AtomicLong();
-        try (var fresh = new GuardedMember(new FakeDisk(1), new SimpleTokens(1_000, now::get, new Random(1)))) {
+        try (var fresh = new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, now::get, new Random(1)))) {
             fresh.enable();
             var headers = fresh.as("root");
             now.addAndGet(1_000);
@@ -376,15 +376,15 @@ class AuthAdvisoriesTest {
     @Test
     void aLeaseIsRenewedWithATokenThatHasEnded() throws Exception {
         var now = new AtomicLong();
-        try (var fresh = new GuardedMember(new FakeDisk(1), new SimpleTokens(1_000, now::get, new Random(1)))) {
+        try (var fresh = new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, now::get, new Random(1)))) {
             fresh.user("stranger", null, "", "");
             fresh.user("writer", Permission.Type.WRITE, "k", "l");
             var grant = LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build();
-            assertThat(fresh.call("Lease/LeaseGrant", grant, GuardedMember.nobody())
+            assertThat(fresh.call("Lease/LeaseGrant", grant, AuthFixture.nobody())
                             .text())
                     .isEmpty();
             var put = putRequest("k1").setLease(5).build();
-            assertThat(fresh.call("KV/Put", put, GuardedMember.nobody()).text()).isEmpty();
+            assertThat(fresh.call("KV/Put", put, AuthFixture.nobody()).text()).isEmpty();
             fresh.enable();
             var ended = fresh.as("writer");
             now.addAndGet(1_001);
@@ -395,7 +395,7 @@ class AuthAdvisoriesTest {
             assertThat(LeaseKeepAliveResponse.parseFrom(renewed.messages().getFirst())
                             .getTTL())
                     .isEqualTo(100);
-            assertThat(fresh.call("Lease/LeaseKeepAlive", renewal, GuardedMember.nobody())
+            assertThat(fresh.call("Lease/LeaseKeepAlive", renewal, AuthFixture.nobody())
                             .text())
                     .isEqualTo(NOBODY);
             assertThat(fresh.call("Lease/LeaseKeepAlive", renewal, fresh.as("stranger"))
@@ -406,13 +406,13 @@ class AuthAdvisoriesTest {
 
     @Test
     void withoutTokensNobodyGetsOne() throws Exception {
-        try (var fresh = new GuardedMember(new FakeDisk(1), Tokens.none())) {
+        try (var fresh = new AuthFixture(new FakeDisk(1), TokenProvider.none())) {
             fresh.enable();
             var request = AuthenticateRequest.newBuilder()
                     .setName("root")
                     .setPassword("pw")
                     .build();
-            assertThat(fresh.call("Auth/Authenticate", request, GuardedMember.nobody())
+            assertThat(fresh.call("Auth/Authenticate", request, AuthFixture.nobody())
                             .text())
                     .isEqualTo(Refusal.AUTH_FAILED.text());
         }
@@ -424,22 +424,22 @@ class AuthAdvisoriesTest {
         add.getOptionsBuilder().setNoPassword(true);
         assertThat(told("Auth/UserAdd", add.build(), member.as("root"))).isEmpty();
         var request = AuthenticateRequest.newBuilder().setName("byname").build();
-        assertThat(told("Auth/Authenticate", request, GuardedMember.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(told("Auth/Authenticate", request, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
     }
 
     /// A cluster of members of ours keeps no password in its log.
     @Test
     void passwordsAreNotOnTheDisk() throws Exception {
         var disk = new FakeDisk(1);
-        try (var fresh = new GuardedMember(disk)) {
+        try (var fresh = new AuthFixture(disk)) {
             var add = AuthUserAddRequest.newBuilder().setName("someone").setPassword("verysecret");
-            assertThat(fresh.call("Auth/UserAdd", add.build(), GuardedMember.nobody())
+            assertThat(fresh.call("Auth/UserAdd", add.build(), AuthFixture.nobody())
                             .text())
                     .isEmpty();
             var change = AuthUserChangePasswordRequest.newBuilder()
                     .setName("someone")
                     .setPassword("mostsecret");
-            assertThat(fresh.call("Auth/UserChangePassword", change.build(), GuardedMember.nobody())
+            assertThat(fresh.call("Auth/UserChangePassword", change.build(), AuthFixture.nobody())
                             .text())
                     .isEmpty();
             fresh.member.engine.commit();

@@ -14,14 +14,14 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
+import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Caller;
-import dev.cetera.node.LongAnswer;
-import dev.cetera.node.LongWork;
-import dev.cetera.node.RangeAnswer;
-import dev.cetera.node.engine.HandTurned;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.engine.Several;
-import dev.cetera.node.spi.Meters;
+import dev.cetera.node.RawRangeResponse;
+import dev.cetera.node.StreamedRange;
+import dev.cetera.node.engine.InMemoryCluster;
+import dev.cetera.node.engine.SteppedEngine;
+import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.schema.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,10 +42,10 @@ class KeyRequestsTest {
                         .setRequestRange(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
     }
 
-    private static Kept<TxnResponse> ask(HandTurned member, TxnRequest.Builder request) throws Exception {
-        var desk = new Desk(member.engine, new LongWork(Runnable::run, member.fatal::add));
+    private static Kept<TxnResponse> ask(SteppedEngine member, TxnRequest.Builder request) throws Exception {
+        var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
         var kept = new Kept<TxnResponse>();
-        desk.txn(request.build(), kept);
+        localNode.txn(request.build(), kept);
         member.settle();
         assertThat(member.fatal).isEmpty();
         return kept;
@@ -54,7 +54,7 @@ class KeyRequestsTest {
     /// Go members would leave out the range, and make the change.
     @Test
     void aTransactionThatReadsWhatCannotBeReadIsNotProposed() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1))) {
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
             member.put("key", "1");
             member.put("key", "2");
             member.compact(3);
@@ -88,29 +88,30 @@ class KeyRequestsTest {
     /// Each takes memory until the file has it, on every member.
     @Test
     void aDeletionOfTooManyKeysIsNotProposed() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1))) {
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (char key = 'a'; key <= 'k'; key++) {
                 member.put(String.valueOf(key), "1");
             }
             member.settle();
             long applied = member.engine.appliedIndex();
             var machine = member.engine.machine();
-            var work = new LongWork(Runnable::run, member.fatal::add);
-            var keys = new KeyRequests(machine, new Requests(member.engine), work, member.time(), Meters.NONE, 10);
-            var door = new Door(machine, new Caller.Nobody());
+            var work = new BlockingExecutor(Runnable::run, member.fatal::add);
+            var keys = new KeyRequests(
+                    machine, new RaftRequests(member.engine), work, member.time(), NodeMetrics.NONE, 10);
+            var authorizer = new Authorizer(machine, new Caller.Anonymous());
             var deleted = new Kept<DeleteRangeResponse>();
             var done = new Kept<TxnResponse>();
             var half = op(deletion("a", "f"));
             var rest = op(deletion("f", "z"));
 
-            keys.deleteRange(door, deletion("a", "z").build(), deleted);
+            keys.deleteRange(authorizer, deletion("a", "z").build(), deleted);
             keys.txn(
-                    door,
+                    authorizer,
                     TxnRequest.newBuilder().addSuccess(half).addSuccess(rest).build(),
                     done);
             var nested = TxnRequest.newBuilder().addFailure(rest);
             keys.txn(
-                    door,
+                    authorizer,
                     TxnRequest.newBuilder()
                             .addSuccess(half)
                             .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
@@ -121,7 +122,7 @@ class KeyRequestsTest {
             assertThat(done.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE, Refusal.REQUEST_TOO_LARGE);
             assertThat(member.engine.appliedIndex()).isEqualTo(applied);
 
-            keys.deleteRange(door, deletion("b", "z").build(), deleted);
+            keys.deleteRange(authorizer, deletion("b", "z").build(), deleted);
             member.settle();
             assertThat(deleted.values)
                     .singleElement()
@@ -155,11 +156,11 @@ class KeyRequestsTest {
     }
 
     /// Whether a range is answered before any worker has run.
-    private static boolean isReadInPlace(HandTurned member, RangeRequest.Builder request) throws Exception {
+    private static boolean isReadInPlace(SteppedEngine member, RangeRequest.Builder request) throws Exception {
         var workers = new ArrayList<Runnable>();
-        var desk = new Desk(member.engine, new LongWork(workers::add, member.fatal::add));
-        var kept = new Kept<RangeAnswer>();
-        desk.range(request.build(), kept);
+        var localNode = new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add));
+        var kept = new Kept<RawRangeResponse>();
+        localNode.range(request.build(), kept);
         boolean inPlace = !kept.isOpen();
         workers.forEach(Runnable::run);
         assertThat(kept.values).hasSize(1);
@@ -168,9 +169,9 @@ class KeyRequestsTest {
     }
 
     /// Asks for something that waits for a worker.
-    private static void askSlowly(HandTurned member, Consumer<Desk> asks) {
+    private static void askSlowly(SteppedEngine member, Consumer<LocalNode> asks) {
         var workers = new ArrayList<Runnable>();
-        asks.accept(new Desk(member.engine, new LongWork(workers::add, member.fatal::add)));
+        asks.accept(new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add)));
         member.pass(150);
         workers.forEach(Runnable::run);
         assertThat(member.fatal).isEmpty();
@@ -178,16 +179,17 @@ class KeyRequestsTest {
 
     @Test
     void slowReadsAreToldOfWhateverBecomesOfThem() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1));
+        try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
             member.put("key", "1");
             member.settle();
             var txn = TxnRequest.newBuilder()
                     .addSuccess(RequestOp.newBuilder().setRequestRange(list(0)))
                     .build();
-            askSlowly(member, desk -> desk.range(list(0).build(), new Kept<>()));
-            askSlowly(member, desk -> desk.range(list(0).setRevision(9).build(), new Kept<>()));
-            askSlowly(member, desk -> desk.txn(txn, new Kept<>()));
+            askSlowly(member, localNode -> localNode.range(list(0).build(), new Kept<>()));
+            askSlowly(
+                    member, localNode -> localNode.range(list(0).setRevision(9).build(), new Kept<>()));
+            askSlowly(member, localNode -> localNode.txn(txn, new Kept<>()));
             var range = "key:\\\"key\\\" range_end:\\\"l\\\" ";
             var end = "\" took too long (150ms) to execute";
             assertThat(log.lines).hasSize(3);
@@ -207,7 +209,7 @@ class KeyRequestsTest {
     /// Whoever asks may do so on the thread that also sends the heartbeats.
     @Test
     void onlyWhatSurelyIsSmallIsReadWhereItIsAskedFor() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1))) {
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
             member.put("key", "1");
             member.settle();
 
@@ -227,7 +229,7 @@ class KeyRequestsTest {
         }
     }
 
-    private static int readsOn(LongAnswer list) {
+    private static int readsOn(StreamedRange list) {
         var piece = new Kept<List<KeyValue>>();
         list.next(1, piece);
         return piece.values.getFirst().size();
@@ -236,15 +238,15 @@ class KeyRequestsTest {
     /// Meanwhile the file can't use pages again, or others lack the memory that a sorted list takes.
     @Test
     void aLongListEndsForWhomeverReadsItTooSlowly() throws Exception {
-        try (var member = HandTurned.started(new FakeDisk(1))) {
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (int i = 0; i < 5; i++) {
                 member.put("key" + i, "v".repeat(100_000));
             }
             member.settle();
-            var desk = new Desk(member.engine, new LongWork(Runnable::run, member.fatal::add));
-            var kept = new Kept<RangeAnswer>();
-            desk.range(list(0).build(), kept);
-            desk.range(list(0).setSortOrder(RangeRequest.SortOrder.DESCEND).build(), kept);
+            var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
+            var kept = new Kept<RawRangeResponse>();
+            localNode.range(list(0).build(), kept);
+            localNode.range(list(0).setSortOrder(RangeRequest.SortOrder.DESCEND).build(), kept);
             var lists = kept.values.stream()
                     .map(answer -> Objects.requireNonNull(answer.rest()))
                     .toList();
@@ -263,14 +265,14 @@ class KeyRequestsTest {
     /// "Do I still hold this lock?"
     @Test
     void aTransactionThatOnlyComparesIsNotAnsweredByWhoeverIsCutOff() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             cluster.cutOff(follower);
-            var desk = new Desk(follower.engine(), new LongWork(Runnable::run, broken -> {
+            var localNode = new LocalNode(follower.engine(), new BlockingExecutor(Runnable::run, broken -> {
                 throw new AssertionError(broken);
             }));
             var kept = new Kept<TxnResponse>();
-            desk.txn(
+            localNode.txn(
                     TxnRequest.newBuilder()
                             .addCompare(Compare.newBuilder().setKey(KEY))
                             .build(),

@@ -8,11 +8,11 @@ import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
 import dev.cetera.api.etcdserverpb.LeaseStatus;
+import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Caller;
-import dev.cetera.node.LongWork;
-import dev.cetera.node.engine.HandTurned;
-import dev.cetera.node.engine.HandTurned.Kept;
-import dev.cetera.node.engine.Several;
+import dev.cetera.node.engine.InMemoryCluster;
+import dev.cetera.node.engine.SteppedEngine;
+import dev.cetera.node.engine.SteppedEngine.Kept;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -20,14 +20,14 @@ class LeaseRequestsTest {
     /// Clients get no new token only to renew.
     @Test
     void aTokenFromBeforeAChangeOfRightsStillRenews() throws Exception {
-        try (var guarded = new GuardedMember()) {
+        try (var guarded = new AuthFixture()) {
             var member = guarded.member;
-            member.propose(HandTurned.grant(7, 1_000));
-            member.propose(HandTurned.put("key", "1", 7));
+            member.propose(SteppedEngine.grant(7, 1_000));
+            member.propose(SteppedEngine.put("key", "1", 7));
             guarded.settle();
             guarded.enable();
             var renewed = new Kept<LeaseKeepAliveResponse>();
-            guarded.desk.as(new Caller.Dated("root", 1)).leaseRenew(7, renewed);
+            guarded.desk.as(new Caller.UserAtRevision("root", 1)).leaseRenew(7, renewed);
             guarded.settle();
             assertThat(renewed.refusals).isEmpty();
             assertThat(renewed.values)
@@ -36,11 +36,11 @@ class LeaseRequestsTest {
         }
     }
 
-    private static Kept<LeaseGrantResponse> grant(Several cluster, long id) throws Exception {
+    private static Kept<LeaseGrantResponse> grant(InMemoryCluster cluster, long id) throws Exception {
         var fatal = new ArrayList<Throwable>();
-        var desk = new Desk(cluster.leader().engine(), new LongWork(Runnable::run, fatal::add));
+        var localNode = new LocalNode(cluster.leader().engine(), new BlockingExecutor(Runnable::run, fatal::add));
         var granted = new Kept<LeaseGrantResponse>();
-        desk.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build(), granted);
+        localNode.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build(), granted);
         cluster.settle();
         assertThat(fatal).isEmpty();
         return granted;
@@ -49,7 +49,7 @@ class LeaseRequestsTest {
     /// Up to 3.4.19 members of etcd read only the others from their files, and keep the keys of these for ever.
     @Test
     void aLeaseThatAMemberWouldForgetIsNotProposed() throws Exception {
-        try (var cluster = Several.started("a", "b", "c")) {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             long applied = cluster.leader().engine().appliedIndex();
             for (long id : new long[] {-5, Long.MIN_VALUE, Long.MAX_VALUE}) {
                 assertThat(grant(cluster, id).refusals).containsExactly(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
@@ -67,7 +67,7 @@ class LeaseRequestsTest {
             cluster.program = "cetera";
             assertThat(grant(cluster, -6).values).hasSize(1);
         }
-        try (var alone = Several.started("a")) {
+        try (var alone = InMemoryCluster.started("a")) {
             assertThat(grant(alone, -5).values).hasSize(1);
         }
     }
@@ -75,20 +75,20 @@ class LeaseRequestsTest {
     /// Whoever asks may do so on the thread that also sends the heartbeats, and needs no rights for it.
     @Test
     void leasesAreGoneThroughByAWorkerWhoeverAsks() throws Exception {
-        try (var guarded = new GuardedMember()) {
+        try (var guarded = new AuthFixture()) {
             var member = guarded.member;
-            member.propose(HandTurned.grant(7, 1_000));
-            member.propose(HandTurned.put("key", "1", 7));
+            member.propose(SteppedEngine.grant(7, 1_000));
+            member.propose(SteppedEngine.put("key", "1", 7));
             guarded.settle();
             guarded.user("stranger", null, "", "");
             guarded.enable();
 
             var workers = new ArrayList<Runnable>();
-            var desk = new Desk(member.engine, new LongWork(workers::add, member.fatal::add));
+            var localNode = new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add));
             var roots = new Kept<LeaseLeasesResponse>();
             var strangers = new Kept<LeaseLeasesResponse>();
-            desk.as(new Caller.Named("root")).leaseLeases(roots);
-            desk.as(new Caller.Named("stranger")).leaseLeases(strangers);
+            localNode.as(new Caller.User("root")).leaseLeases(roots);
+            localNode.as(new Caller.User("stranger")).leaseLeases(strangers);
             assertThat(roots.isOpen()).isTrue();
             assertThat(strangers.isOpen()).isTrue();
 

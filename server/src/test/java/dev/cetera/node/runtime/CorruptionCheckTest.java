@@ -12,11 +12,11 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.KvHash;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
-import dev.cetera.node.engine.HandTurned;
+import dev.cetera.node.engine.SteppedEngine;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
-import dev.cetera.node.spi.Peers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ class CorruptionCheckTest {
                         Member.of(C, List.of("http://c:1"), "c")),
                 Set.of(),
                 null);
-        var config = HandTurned.Settings.DEFAULTS.config("a", "http://a:1");
+        var config = SteppedEngine.Settings.DEFAULTS.config("a", "http://a:1");
         check = new CorruptionCheck(SELF, () -> members, others, own, config);
     }
 
@@ -212,7 +212,7 @@ class CorruptionCheckTest {
         assertThat(own.alarms).containsExactly(B);
     }
 
-    private static final class Own implements CorruptionCheck.Self {
+    private static final class Own implements CorruptionCheck.LocalState {
         final Queue<KvHash> hashes = new ArrayDeque<>();
         final List<Long> alarms = new ArrayList<>();
         boolean leads = true;
@@ -221,17 +221,17 @@ class CorruptionCheckTest {
         Refusal linearization;
 
         @Override
-        public void hash(Answer<KvHash> answer) {
-            answer.done(hashes.remove());
+        public void hash(Callback<KvHash> callback) {
+            callback.done(hashes.remove());
         }
 
         @Override
-        public void linearize(Answer<Long> answer) {
+        public void linearize(Callback<Long> callback) {
             var refusal = linearization;
             if (refusal == null) {
-                answer.done(1L);
+                callback.done(1L);
             } else {
-                answer.refused(refusal);
+                callback.refused(refusal);
             }
         }
 
@@ -246,7 +246,7 @@ class CorruptionCheckTest {
         }
     }
 
-    private static final class Others implements Peers {
+    private static final class Others implements PeerClient {
         final Map<Long, CompletableFuture<HashKVResponse>> answers = new HashMap<>();
         final List<String> asked = new ArrayList<>();
 

@@ -2,7 +2,7 @@ package dev.cetera.node.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.engine.HandTurned.Settings;
+import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
 class MemberConfigTest {

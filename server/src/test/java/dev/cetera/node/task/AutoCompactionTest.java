@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.config.Retention;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
-import dev.cetera.node.engine.HandTurned;
-import dev.cetera.node.engine.HandTurned.Settings;
+import dev.cetera.node.engine.SteppedEngine;
+import dev.cetera.node.engine.SteppedEngine.Settings;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class AutoCompactionTest {
-    private static void live(HandTurned member, int ticks) throws Exception {
+    private static void live(SteppedEngine member, int ticks) throws Exception {
         for (int i = 0; i < ticks; i++) {
             var _ = member.put("key", "value " + i);
             member.pass(100);
@@ -24,7 +24,7 @@ class AutoCompactionTest {
     void aLeaderForgetsWhatIsOlderThanThePeriodAndSaysSo() throws Exception {
         var kept = Settings.DEFAULTS.withRetention(new Retention.Period(TimeUnit.SECONDS.toNanos(5)));
         try (var log = new LogLines("compactor");
-                var member = HandTurned.started(new FakeDisk(1), kept)) {
+                var member = SteppedEngine.started(new FakeDisk(1), kept)) {
             live(member, 105);
             long compacted = member.engine.machine().store().view().compactRevision();
             assertThat(log.lines)
@@ -41,7 +41,7 @@ class AutoCompactionTest {
     void whatSomebodyElseCompactedCountsAsDone() throws Exception {
         var kept = Settings.DEFAULTS.withRetention(new Retention.Revisions(10));
         try (var log = new LogLines("compactor");
-                var member = HandTurned.started(new FakeDisk(1), kept)) {
+                var member = SteppedEngine.started(new FakeDisk(1), kept)) {
             live(member, 50);
             var _ = member.compact(45);
             member.settle();

@@ -4,8 +4,8 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.loop.Time;
-import dev.cetera.net.Transport;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.net.EventLoops;
 import dev.cetera.peer.client.Dialer;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.raft.Message;
@@ -35,7 +35,7 @@ final class BrokenStreamTest {
 
     private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger streams = new AtomicInteger();
-    private Transport transport;
+    private EventLoops eventLoops;
     private ServerSocket port;
     private TestMember one;
 
@@ -47,9 +47,9 @@ final class BrokenStreamTest {
 
     @BeforeEach
     void open() throws IOException {
-        transport = Transport.best();
+        eventLoops = EventLoops.best();
         port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        one = new TestMember(1, transport, 0, options -> options.withSilenceNanos(TimeUnit.SECONDS.toNanos(1)));
+        one = new TestMember(1, eventLoops, 0, options -> options.withSilenceNanos(TimeUnit.SECONDS.toNanos(1)));
     }
 
     @AfterEach
@@ -59,7 +59,7 @@ final class BrokenStreamTest {
             socket.close();
         }
         one.close();
-        transport.close();
+        eventLoops.close();
     }
 
     private void play(Behaviour behaviour) {
@@ -172,21 +172,21 @@ final class BrokenStreamTest {
     void theNextAddressOfANameIsTriedWhenNobodyIsAtOne() throws IOException {
         var addresses = new InetAddress[] {InetAddress.ofLiteral("127.0.0.2"), InetAddress.ofLiteral("127.0.0.1")};
         var dialer = new Dialer(
-                transport, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), _ -> addresses, Runnable::run);
-        var time = Time.system();
-        var log = new MergedLog("rafthttp", time);
-        var around = new Surroundings(
+                eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), _ -> addresses, Runnable::run);
+        var time = TimeSource.system();
+        var log = new MergeLogger("rafthttp", time);
+        var around = new PeerContext(
                 one.inbound,
                 PeerOptions.of(List.of(one.url()), TimeUnit.SECONDS.toNanos(1)),
-                PeerMeters.NONE,
+                TransportMetrics.NONE,
                 time,
                 log,
                 dialer,
-                new Incoming(one.inbound, log, log, PeerMeters.NONE),
+                new MessageReceiver(one.inbound, log, log, TransportMetrics.NONE),
                 Runnable::run);
         var urls = new UrlPicker(List.of(new PeerUrl("http", "two", port.getLocalPort())));
-        var loop = transport.workers().next();
-        var reader = new StreamReader(2, StreamKind.MESSAGE, new PeerStatus(2, time, log), urls, around, loop);
+        var loop = eventLoops.workers().next();
+        var reader = new StreamReader(2, StreamType.MESSAGE, new PeerStatus(2, time, log), urls, around, loop);
         loop.execute(reader::start);
         port.setSoTimeout((int) SOON.toMillis());
         try (var socket = port.accept()) {

@@ -4,7 +4,7 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.raft.ConfState;
@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
 final class DatabaseTransferTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
-    private Transport transport;
+    private EventLoops eventLoops;
     private TestMember one;
     private TestMember two;
 
     @BeforeEach
     void open() {
-        transport = Transport.best();
-        one = new TestMember(1, transport, 0, options -> options);
-        two = new TestMember(2, transport, 0, options -> options);
+        eventLoops = EventLoops.best();
+        one = new TestMember(1, eventLoops, 0, options -> options);
+        two = new TestMember(2, eventLoops, 0, options -> options);
         one.start(one.asMember(), two.asMember());
         two.start(one.asMember(), two.asMember());
     }
@@ -41,7 +41,7 @@ final class DatabaseTransferTest {
     void close() {
         one.close();
         two.close();
-        transport.close();
+        eventLoops.close();
     }
 
     private static Message.InstallSnapshot message(long to) {

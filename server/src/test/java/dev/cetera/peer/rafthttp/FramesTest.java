@@ -3,9 +3,9 @@ package dev.cetera.peer.rafthttp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.cetera.peer.codec.FrameAccumulator;
 import dev.cetera.peer.codec.FrameReader;
 import dev.cetera.peer.codec.MessageFrameReader;
-import dev.cetera.peer.codec.Piece;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
@@ -60,19 +60,19 @@ final class FramesTest {
     @Test
     void theCapturedStreamIsUnderstood() throws MalformedException {
         var read = new ArrayList<Decoded>();
-        var reader = StreamKind.APPEND.reader(FOLLOWER, LEADER);
+        var reader = StreamType.APPEND.reader(FOLLOWER, LEADER);
         int last = CAPTURED.length - (1 + 8 + 8 + 35 + 8);
         reader.read(Unpooled.wrappedBuffer(CAPTURED, 0, last), read::add);
         assertThat(read)
                 .containsExactly(
-                        new Decoded.Said(append(2, 1, 3, 3, entry(2, 4, Entry.NO_DATA))),
-                        new Decoded.Said(append(2, 2, 4, 7)),
+                        new Decoded.RaftMessage(append(2, 1, 3, 3, entry(2, 4, Entry.NO_DATA))),
+                        new Decoded.RaftMessage(append(2, 2, 4, 7)),
                         new Decoded.LinkHeartbeat());
     }
 
     @Test
     void theCapturedStreamIsWhatWeWrite() {
-        var writer = StreamKind.APPEND.writer();
+        var writer = StreamType.APPEND.writer();
         var out = Unpooled.buffer();
         var noOp = entry(2, 4, Entry.NO_DATA);
         for (var message : List.of(append(2, 1, 3, 3, noOp), append(2, 2, 4, 7))) {
@@ -117,7 +117,7 @@ final class FramesTest {
     void streamsComeOutAsTheyWentInHoweverTheyAreCut() throws MalformedException {
         for (long seed = 0; seed < 200; seed++) {
             var random = new Random(seed);
-            var kind = random.nextBoolean() ? StreamKind.MESSAGE : StreamKind.APPEND;
+            var kind = random.nextBoolean() ? StreamType.MESSAGE : StreamType.APPEND;
             var messages = appendsOfOneLeader(random);
             var writer = kind.writer();
             var stream = Unpooled.buffer();
@@ -135,7 +135,7 @@ final class FramesTest {
             while (stream.isReadable()) {
                 int length = Math.min(stream.readableBytes(), 1 + random.nextInt(random.nextBoolean() ? 3 : 5000));
                 reader.read(stream.readSlice(length), decoded -> {
-                    if (decoded instanceof Decoded.Said(Message message)) {
+                    if (decoded instanceof Decoded.RaftMessage(Message message)) {
                         read.add(message);
                     }
                 });
@@ -146,8 +146,8 @@ final class FramesTest {
 
     /// The buffer for such a one is not kept.
     @ParameterizedTest
-    @EnumSource(StreamKind.class)
-    void aMessageOfMoreThanAMebibyteComesOutAsItWentIn(StreamKind kind) throws MalformedException {
+    @EnumSource(StreamType.class)
+    void aMessageOfMoreThanAMebibyteComesOutAsItWentIn(StreamType kind) throws MalformedException {
         var messages = List.<Message>of(
                 append(1, 0, 0, 0, entry(1, 1, new byte[(1 << 20) + 1])),
                 append(1, 1, 1, 1, entry(1, 2, new byte[(1 << 20) + 1])),
@@ -159,7 +159,7 @@ final class FramesTest {
         var read = new ArrayList<Message>();
         while (stream.isReadable()) {
             reader.read(stream.readSlice(Math.min(stream.readableBytes(), 8192)), decoded -> {
-                if (decoded instanceof Decoded.Said(Message message)) {
+                if (decoded instanceof Decoded.RaftMessage(Message message)) {
                     read.add(message);
                 }
             });
@@ -172,11 +172,11 @@ final class FramesTest {
         var meta = new SnapshotMeta(7, 3, ConfState.of(List.of(1L, 2L)));
         var install = new Message.InstallSnapshot(2, 1, 5, new Snapshot(meta, new byte[(1 << 20) + 1]));
         var posted = Unpooled.buffer();
-        StreamKind.MESSAGE.writer().write(install, posted);
+        StreamType.MESSAGE.writer().write(install, posted);
         int size = posted.readableBytes() - Long.BYTES;
         posted.writeByte(7);
         var frames = new MessageFrameReader();
-        assertThat(frames.next(posted)).isEqualTo(new Decoded.Said(install));
+        assertThat(frames.next(posted)).isEqualTo(new Decoded.RaftMessage(install));
         assertThat(frames.messageLength()).isEqualTo(size);
         assertThat(posted.readableBytes()).isEqualTo(1);
     }
@@ -193,7 +193,7 @@ final class FramesTest {
             MESSAGE | 8000000000000000                              | rafthttp: error limit exceeded
             MESSAGE | 0000000000000002 0a00                         | proto: wrong wireType = 2 for field Type
             """)
-    void brokenFramesAreRefused(StreamKind kind, String bytes, String why) {
+    void brokenFramesAreRefused(StreamType kind, String bytes, String why) {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> kind.reader(1, 2).read(Unpooled.wrappedBuffer(hex(bytes)), _ -> {}))
                 .withMessage(why);
@@ -201,9 +201,9 @@ final class FramesTest {
 
     @Test
     void entriesOutOfPlaceAreRefused() throws MalformedException {
-        var reader = StreamKind.APPEND.reader(FOLLOWER, LEADER);
+        var reader = StreamType.APPEND.reader(FOLLOWER, LEADER);
         var first = Unpooled.buffer();
-        StreamKind.APPEND.writer().write(append(2, 2, 4, 3), first);
+        StreamType.APPEND.writer().write(append(2, 2, 4, 3), first);
         reader.read(first, _ -> {});
         byte[] wrong = MessageCodecBytes.entry(entry(2, 6, Entry.NO_DATA));
         var frame = Unpooled.buffer();
@@ -217,14 +217,16 @@ final class FramesTest {
 
     @Test
     void aClaimedLengthTakesNoMemory() throws MalformedException {
-        var piece = new Piece();
-        piece.expect(FrameReader.MAX_FRAME);
-        assertThat(piece.take(Unpooled.wrappedBuffer(new byte[10_000]))).isFalse();
-        assertThat(piece.bytes().length).isLessThan(32_000);
-        piece.expect(3);
-        assertThat(piece.take(Unpooled.wrappedBuffer(new byte[2]))).isFalse();
-        assertThat(piece.take(Unpooled.wrappedBuffer(new byte[] {7, 8}))).isTrue();
-        assertThat(piece.bytes()).startsWith(0, 0, 7);
+        var frameAccumulator = new FrameAccumulator();
+        frameAccumulator.expect(FrameReader.MAX_FRAME);
+        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[10_000])))
+                .isFalse();
+        assertThat(frameAccumulator.bytes().length).isLessThan(32_000);
+        frameAccumulator.expect(3);
+        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[2]))).isFalse();
+        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[] {7, 8})))
+                .isTrue();
+        assertThat(frameAccumulator.bytes()).startsWith(0, 0, 7);
     }
 
     private static final class MessageCodecBytes {

@@ -4,8 +4,8 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.http.Busy;
-import dev.cetera.net.Transport;
+import dev.cetera.http.BusyThreads;
+import dev.cetera.net.EventLoops;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
@@ -26,11 +26,11 @@ final class PeerTransportTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private Transport transport;
+    private EventLoops eventLoops;
 
     @BeforeEach
     void open() {
-        transport = Transport.best();
+        eventLoops = EventLoops.best();
     }
 
     @AfterEach
@@ -38,7 +38,7 @@ final class PeerTransportTest {
         for (var member : opened) {
             member.close();
         }
-        transport.close();
+        eventLoops.close();
     }
 
     private TestMember member(long id) {
@@ -46,7 +46,7 @@ final class PeerTransportTest {
     }
 
     private TestMember member(long id, int port, UnaryOperator<PeerOptions> change) {
-        var member = new TestMember(id, transport, port, change);
+        var member = new TestMember(id, eventLoops, port, change);
         opened.add(member);
         return member;
     }
@@ -93,7 +93,7 @@ final class PeerTransportTest {
     void messagesArriveHoweverBusyTheEventLoopsOfClientsAre() {
         var one = member(1);
         var two = member(2);
-        try (var _ = new Busy(transport.workers())) {
+        try (var _ = new BusyThreads(eventLoops.workers())) {
             one.start(one.asMember(), two.asMember());
             two.start(one.asMember(), two.asMember());
             awaitStreams(one, 2);
@@ -150,7 +150,7 @@ final class PeerTransportTest {
 
     private static boolean hasStreams(TestMember member, long other) {
         var peer = member.peers.peer(other);
-        return peer != null && peer.serves(StreamKind.APPEND) && peer.serves(StreamKind.MESSAGE);
+        return peer != null && peer.serves(StreamType.APPEND) && peer.serves(StreamType.MESSAGE);
     }
 
     @Test
@@ -211,7 +211,7 @@ final class PeerTransportTest {
             awaitStreams(one, 3);
             requestStream(slow, "msgapp");
             var peer = Objects.requireNonNull(one.peers.peer(2));
-            await("attached", SOON, () -> peer.serves(StreamKind.APPEND));
+            await("attached", SOON, () -> peer.serves(StreamType.APPEND));
             var entry = new Entry(3, 1, EntryType.NORMAL, new byte[200_000]);
             await("more is sent than all buffers take", SOON, () -> {
                 one.peers.send(List.of(new Message.Append(2, 1, 3, 0, 0, List.of(entry), 0)));
@@ -220,7 +220,7 @@ final class PeerTransportTest {
             one.peers.send(List.of(append(3, 1, 3, 0, 2)));
             await("others hear", SOON, () -> three.inbound.received.size() == 1);
             assertThat(one.inbound.timesUnreachable(3)).isZero();
-            await("it is given up", SOON, () -> !peer.serves(StreamKind.APPEND));
+            await("it is given up", SOON, () -> !peer.serves(StreamType.APPEND));
         }
     }
 

@@ -4,7 +4,7 @@ import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.net.Transport;
+import dev.cetera.net.EventLoops;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Snapshot;
@@ -49,15 +49,15 @@ final class RaftHandlerTest {
         return String.join("\r\n", lines) + "\r\n";
     }
 
-    private Transport transport;
+    private EventLoops eventLoops;
     private TestMember member;
 
     @BeforeEach
     void open() {
-        transport = Transport.best();
+        eventLoops = EventLoops.best();
         member = new TestMember(
                 2,
-                transport,
+                eventLoops,
                 0,
                 options -> options.withSilenceNanos(TimeUnit.SECONDS.toNanos(2)).withPostedBytes(100_000));
         member.peers.start(member.inbound);
@@ -68,7 +68,7 @@ final class RaftHandlerTest {
     @AfterEach
     void close() {
         member.close();
-        transport.close();
+        eventLoops.close();
     }
 
     private Socket connect() throws IOException {
@@ -263,7 +263,7 @@ final class RaftHandlerTest {
 
     @Test
     void aLongMessageMayTakeItsTimeAsLongAsSomethingMoves() {
-        var channel = new Slow(new RaftHandler(new Serving(member.peers), TimeUnit.MINUTES.toNanos(1)));
+        var channel = new Slow(new RaftHandler(new HandlerContext(member.peers), TimeUnit.MINUTES.toNanos(1)));
         var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[100]));
         channel.take(10);
         channel.pipeline().fireUserEventTriggered(IdleStateEvent.FIRST_WRITER_IDLE_STATE_EVENT);
@@ -391,28 +391,28 @@ final class RaftHandlerTest {
 
     @Test
     void theMessageBeforeADatabaseCountsAmongAllThatIsBeingReceived() {
-        var serving = new Serving(member.peers);
-        int all = (int) Serving.MAX_POSTED_BYTES;
+        var context = new HandlerContext(member.peers);
+        int all = (int) HandlerContext.MAX_POSTED_BYTES;
         byte[] body = database(new Message.InstallSnapshot(2, 1, 5, snapshot()), new byte[0]);
         var beginning = Unpooled.copiedBuffer(
                 chunked(Arrays.copyOf(body, body.length - 1), false), StandardCharsets.ISO_8859_1);
-        var first = connection(serving);
+        var first = connection(context);
         first.writeInbound(beginning.copy());
-        assertThat(serving.take(all)).isFalse();
+        assertThat(context.take(all)).isFalse();
         first.finishAndReleaseAll();
-        assertThat(serving.take(all)).as("nothing is left of it").isTrue();
-        var second = connection(serving);
+        assertThat(context.take(all)).as("nothing is left of it").isTrue();
+        var second = connection(context);
         second.writeInbound(beginning);
         ByteBuf answer = second.readOutbound();
         assertThat(answer.toString(StandardCharsets.ISO_8859_1)).startsWith("HTTP/1.1 400 ");
         answer.release();
         second.finishAndReleaseAll();
-        serving.release(all);
-        assertThat(serving.take(all)).as("what was refused is not counted").isTrue();
+        context.release(all);
+        assertThat(context.take(all)).as("what was refused is not counted").isTrue();
     }
 
-    private static EmbeddedChannel connection(Serving serving) {
-        return new EmbeddedChannel(new HttpServerCodec(), new RaftHandler(serving, TimeUnit.MINUTES.toNanos(1)));
+    private static EmbeddedChannel connection(HandlerContext context) {
+        return new EmbeddedChannel(new HttpServerCodec(), new RaftHandler(context, TimeUnit.MINUTES.toNanos(1)));
     }
 
     @Test

@@ -6,17 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.config.Config.PeerAddress;
-import dev.cetera.http.Busy;
-import dev.cetera.listener.DualPort;
+import dev.cetera.http.BusyThreads;
+import dev.cetera.listener.MuxListener;
 import dev.cetera.listener.PeerServer;
-import dev.cetera.net.Guard;
-import dev.cetera.net.PortTimes;
-import dev.cetera.net.Transport;
-import dev.cetera.peer.client.PeerCalls;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.peer.client.HttpPeerClient;
 import dev.cetera.raft.Message;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.ServerTls;
-import dev.cetera.tls.ServerTls.Speech;
+import dev.cetera.tls.ServerTls.Protocols;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Signed;
 import dev.cetera.tls.TestAuthority.Wish;
@@ -41,13 +41,13 @@ class SecurePeersTest {
     Path directory;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private Transport transport;
+    private EventLoops eventLoops;
     private TestAuthority authority;
     private Signed own;
 
     @BeforeEach
     void open() {
-        transport = Transport.best();
+        eventLoops = EventLoops.best();
         authority = new TestAuthority(directory, "ca");
         own = authority.sign("peer", Wish.of("peer", "IP:127.0.0.1"));
     }
@@ -57,7 +57,7 @@ class SecurePeersTest {
         for (var one : opened.reversed()) {
             one.close();
         }
-        transport.close();
+        eventLoops.close();
     }
 
     private ClientTls dialing(Signed shown) throws IOException {
@@ -72,25 +72,28 @@ class SecurePeersTest {
         var tls = accepting(RULES);
         var member = new TestMember(
                 id,
-                transport,
+                eventLoops,
                 0,
                 options -> options,
                 "https",
                 dialing(own),
-                channel -> List.of(tls.newHandler(channel.alloc(), Speech.HTTP_1, transport.handshakes(), 5000)));
+                channel -> List.of(tls.newHandler(channel.alloc(), Protocols.HTTP_1, eventLoops.handshakes(), 5000)));
         opened.add(member);
         return member;
     }
 
-    private PeerCalls calls(Signed shown) throws IOException {
-        var calls = new PeerCalls(transport, dialing(shown), 1000, () -> 0xc1);
+    private HttpPeerClient calls(Signed shown) throws IOException {
+        var calls = new HttpPeerClient(eventLoops, dialing(shown), 1000, () -> 0xc1);
         opened.add(calls);
         return calls;
     }
 
     private PeerServer server(ServerTls.Rules rules) throws IOException {
         var server = new PeerServer(
-                DualPort.Early.REFUSE, List::of, PortTimes.DEFAULT, new Guard(accepting(rules), Guard.Clear.REFUSED));
+                MuxListener.StartupPolicy.REFUSE,
+                List::of,
+                ConnectionTimeouts.DEFAULT,
+                new ListenerSecurity(accepting(rules), ListenerSecurity.Clear.REFUSED));
         opened.add(server);
         server.serve();
         return server;
@@ -135,8 +138,8 @@ class SecurePeersTest {
     void handshakesOfMembersDoNotWaitBehindThoseOfClients() throws Exception {
         var server = server(RULES);
         int threads = Runtime.getRuntime().availableProcessors();
-        try (var _ = new Busy(Collections.nCopies(threads, transport.handshakes()));
-                var _ = new Busy(Collections.nCopies(threads, server.transport.handshakes()))) {
+        try (var _ = new BusyThreads(Collections.nCopies(threads, eventLoops.handshakes()));
+                var _ = new BusyThreads(Collections.nCopies(threads, server.transport.handshakes()))) {
             assertThat(calls(own).versions(at(server)).get(20, TimeUnit.SECONDS).server())
                     .isEqualTo("3.3.27");
         }
@@ -167,7 +170,7 @@ class SecurePeersTest {
         var server = server(RULES);
         var stranger = new TestAuthority(directory, "other");
         var tls = ClientTls.open(own.side(stranger.file()), List.of(), "", "");
-        var calls = new PeerCalls(transport, tls, 1000, () -> 0xc1);
+        var calls = new HttpPeerClient(eventLoops, tls, 1000, () -> 0xc1);
         opened.add(calls);
 
         assertThatThrownBy(() -> calls.members(at(server).peerUrls().getFirst()).get(20, TimeUnit.SECONDS))

@@ -1,8 +1,8 @@
 package dev.cetera.peer.rafthttp;
 
 import dev.cetera.cluster.Member;
-import dev.cetera.loop.Time;
-import dev.cetera.net.Transport;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.net.EventLoops;
 import dev.cetera.tls.ClientTls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
@@ -25,27 +25,27 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// A transport with a port and nothing behind it but a [FakeInbound].
+/// A transport with a port and nothing behind it but a [FakeRaftReceiver].
 final class TestMember implements AutoCloseable {
     static final long CLUSTER = 0x9ae45c0afb30b22dL;
 
     final long id;
-    final FakeInbound inbound;
+    final FakeRaftReceiver inbound;
     final PeerTransport peers;
     final Transfers transfers = new Transfers();
     final ConcurrentLinkedQueue<Channel> accepted = new ConcurrentLinkedQueue<>();
-    private final Transport transport;
+    private final EventLoops eventLoops;
     private final Channel port;
     private final String scheme;
 
-    TestMember(long id, Transport transport, int port, UnaryOperator<PeerOptions> change) {
-        this(id, transport, port, change, "http", ClientTls.withoutFiles(), _ -> List.of());
+    TestMember(long id, EventLoops eventLoops, int port, UnaryOperator<PeerOptions> change) {
+        this(id, eventLoops, port, change, "http", ClientTls.withoutFiles(), _ -> List.of());
     }
 
     /// @param first what comes before HTTP
     TestMember(
             long id,
-            Transport transport,
+            EventLoops eventLoops,
             int port,
             UnaryOperator<PeerOptions> change,
             String scheme,
@@ -53,8 +53,8 @@ final class TestMember implements AutoCloseable {
             Function<Channel, List<ChannelHandler>> first) {
         this.id = id;
         this.scheme = scheme;
-        this.transport = transport;
-        this.inbound = new FakeInbound(id, CLUSTER);
+        this.eventLoops = eventLoops;
+        this.inbound = new FakeRaftReceiver(id, CLUSTER);
         var handlers = new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel channel) {
@@ -68,14 +68,14 @@ final class TestMember implements AutoCloseable {
             }
         };
         this.port = new ServerBootstrap()
-                .group(transport.acceptors(), transport.members())
-                .channel(transport.channelType(new InetSocketAddress(0)))
+                .group(eventLoops.acceptors(), eventLoops.members())
+                .channel(eventLoops.channelType(new InetSocketAddress(0)))
                 .childHandler(handlers)
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .syncUninterruptibly()
                 .channel();
         var options = PeerOptions.of(List.of(url()), 1_000_000_000L);
-        this.peers = new PeerTransport(transport, tls, change.apply(options), transfers, Time.system());
+        this.peers = new PeerTransport(eventLoops, tls, change.apply(options), transfers, TimeSource.system());
     }
 
     private PeerTransport peers() {
@@ -113,8 +113,8 @@ final class TestMember implements AutoCloseable {
         accepted.forEach(channel -> channel.close().syncUninterruptibly());
     }
 
-    Transport transport() {
-        return transport;
+    EventLoops transport() {
+        return eventLoops;
     }
 
     private static final class Other extends SimpleChannelInboundHandler<FullHttpRequest> {

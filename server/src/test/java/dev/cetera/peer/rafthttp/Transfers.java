@@ -3,7 +3,7 @@ package dev.cetera.peer.rafthttp;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Counts the databases under way. Shared.
-final class Transfers implements PeerMeters {
+final class Transfers implements TransportMetrics {
     final AtomicInteger sending = new AtomicInteger();
     final AtomicInteger receiving = new AtomicInteger();
 

@@ -211,7 +211,7 @@ final class LocksAndElectionsTest {
 
     @Test
     void aNegativeLeaseIsWrittenWithItsSign() {
-        assertThat(Keys.of(bytes("n"), -255).toStringUtf8()).isEqualTo("n/-ff");
+        assertThat(QueueKeys.of(bytes("n"), -255).toStringUtf8()).isEqualTo("n/-ff");
     }
 
     @Test

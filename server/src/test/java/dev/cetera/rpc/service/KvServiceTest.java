@@ -18,7 +18,7 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.listener.TestServer;
 import dev.cetera.logs.LogLines;
-import dev.cetera.rpc.Incoming;
+import dev.cetera.rpc.RequestParser;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -137,7 +137,7 @@ final class KvServiceTest {
                 .setUnknownFields(odd)
                 .addSuccess(RequestOp.newBuilder().setRequestPut(inner))
                 .build();
-        var clean = Incoming.parse(new ByteArrayInputStream(request.toByteArray()), TxnRequest.parser(), 1000);
+        var clean = RequestParser.parse(new ByteArrayInputStream(request.toByteArray()), TxnRequest.parser(), 1000);
         assertThat(clean)
                 .isEqualTo(TxnRequest.newBuilder().addSuccess(putOp("b")).build());
     }
@@ -348,8 +348,9 @@ final class KvServiceTest {
                 .addAllSuccess(Collections.nCopies(8, sixteen))
                 .addAllFailure(Collections.nCopies(7, sixteen))
                 .build();
-        assertThat(Checks.txn(most, 16)).isNull();
-        assertThat(Checks.txn(most.toBuilder().addCompare(compare).build(), 16)).isEqualTo(Refusal.TOO_MANY_OPS);
+        assertThat(RequestValidator.txn(most, 16)).isNull();
+        assertThat(RequestValidator.txn(most.toBuilder().addCompare(compare).build(), 16))
+                .isEqualTo(Refusal.TOO_MANY_OPS);
     }
 
     @Test

@@ -26,7 +26,7 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.listener.TestServer;
-import dev.cetera.node.Answer;
+import dev.cetera.node.Callback;
 import dev.cetera.rpc.FakeCall;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
@@ -129,7 +129,7 @@ final class MaintenanceAndLeaseTest {
     /// The last leases of many would end while the first renewal is waited for.
     @Test
     void theLeasesOfAStreamAreRenewedSideBySide() throws Exception {
-        var asked = new ArrayList<Answer<LeaseKeepAliveResponse>>();
+        var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
         server.node.renewals = asked;
         var call = new FakeCall<LeaseKeepAliveResponse>();
         var stream = new KeepAliveStream(server.node, 1000).startCall(call, new Metadata());
@@ -150,7 +150,7 @@ final class MaintenanceAndLeaseTest {
     /// Clients repeat what is not answered soon, all the more when the member has too much to do.
     @Test
     void aRepeatedKeepAliveWaitsForTheOneBefore() throws Exception {
-        var asked = new ArrayList<Answer<LeaseKeepAliveResponse>>();
+        var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
         server.node.renewals = asked;
         var call = new FakeCall<LeaseKeepAliveResponse>();
         var stream = new KeepAliveStream(server.node, 1000).startCall(call, new Metadata());

@@ -10,10 +10,10 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.api.etcdserverpb.RangeStreamResponse;
-import dev.cetera.http.Numbers;
+import dev.cetera.http.LazyValues;
 import dev.cetera.listener.TestServer;
 import dev.cetera.node.FakeNode;
-import dev.cetera.rpc.Incoming;
+import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -62,9 +62,9 @@ class RangeStreamTest {
 
     @Test
     void chunksMergeToTheAnswerOfRange() {
-        server.node.list = new Numbers(9_000, 1_000);
+        server.node.list = new LazyValues(9_000, 1_000);
         var chunks = chunks(ALL);
-        server.node.list = new Numbers(9_000, 1_000);
+        server.node.list = new LazyValues(9_000, 1_000);
         var whole = KVGrpc.newBlockingStub(server.channel())
                 .withMaxInboundMessageSize(Integer.MAX_VALUE)
                 .range(ALL);
@@ -74,7 +74,7 @@ class RangeStreamTest {
 
     @Test
     void onlyTheLastChunkSaysHowManyThereAre() {
-        server.node.list = new Numbers(900, 1_000);
+        server.node.list = new LazyValues(900, 1_000);
         var chunks = chunks(ALL);
         assertThat(chunks.subList(0, chunks.size() - 1)).isNotEmpty().allSatisfy(chunk -> {
             assertThat(chunk.getRangeResponse().hasHeader()).isFalse();
@@ -95,7 +95,7 @@ class RangeStreamTest {
 
     @Test
     void nothingIsReadAheadOfAClientThatDoesNotTakeIt() throws Exception {
-        var list = new Numbers(90_000, 1_000);
+        var list = new LazyValues(90_000, 1_000);
         server.node.list = list;
         ClientCall<RangeRequest, RangeStreamResponse> call =
                 server.channel().newCall(KVGrpc.getRangeStreamMethod(), CallOptions.DEFAULT);
@@ -152,7 +152,7 @@ class RangeStreamTest {
 
         @Override
         public MethodDescriptor<InputStream, RangeStream.Chunk> getMethodDescriptor() {
-            return KVGrpc.getRangeStreamMethod().toBuilder(Incoming.BYTES, RangeStream.Chunk.MARSHALLER)
+            return KVGrpc.getRangeStreamMethod().toBuilder(RequestParser.BYTES, RangeStream.Chunk.MARSHALLER)
                     .build();
         }
     }
@@ -160,7 +160,7 @@ class RangeStreamTest {
     @Test
     void oneChunkIsSentAfterTheOther() throws Exception {
         try (var node = new FakeNode()) {
-            node.list = new Numbers(9_000, 1_000);
+            node.list = new LazyValues(9_000, 1_000);
             var limits = new RpcLimits(128, 1 << 20);
             var call = new Eager();
             call.ask(new RangeStream(node, limits, new KvService(node, limits)));

@@ -10,13 +10,13 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.SnapshotResponse;
-import dev.cetera.http.Numbers;
+import dev.cetera.http.LazyValues;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.FakeCall;
-import dev.cetera.rpc.Outlet;
 import dev.cetera.rpc.RpcLimits;
-import dev.cetera.rpc.call.Unary;
+import dev.cetera.rpc.call.UnaryHandler;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -35,7 +35,7 @@ final class SlowReadersTest {
     @Test
     void aListOfWhichNothingIsReadIsLetGo() throws Exception {
         try (var node = new FakeNode()) {
-            var list = new Numbers(9_000, 1_000);
+            var list = new LazyValues(9_000, 1_000);
             node.list = list;
             var everything = ByteString.copyFrom(new byte[1]);
             var all = RangeRequest.newBuilder().setKey(everything).setRangeEnd(everything);
@@ -90,9 +90,9 @@ final class SlowReadersTest {
     }
 
     /// Keeps account of what gRPC holds, and lets every call begin, or none.
-    private static final class Account implements Outlet {
+    private static final class Account implements ChunkedResponseSink {
         final AtomicLong unsent = new AtomicLong();
-        final List<Turn> waiting = new ArrayList<>();
+        final List<ScheduledCall> waiting = new ArrayList<>();
         boolean crowded;
 
         @Override
@@ -111,7 +111,7 @@ final class SlowReadersTest {
         }
 
         @Override
-        public void whenRoom(Turn call) {
+        public void whenRoom(ScheduledCall call) {
             if (crowded) {
                 waiting.add(call);
             } else {
@@ -123,11 +123,11 @@ final class SlowReadersTest {
     private static void assertCounted(LeaseTimeToLiveResponse answer, long bytes) {
         var outlet = new Account();
         var call = new FakeCall<LeaseTimeToLiveResponse>(
-                Attributes.newBuilder().set(Outlet.KEY, outlet).build());
+                Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
         try (var node = new FakeNode()) {
-            var unary = new Unary<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
+            var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
                     LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, asked) -> asked.done(answer));
-            var listener = call.ask(unary, LeaseTimeToLiveRequest.getDefaultInstance());
+            var listener = call.ask(unaryHandler, LeaseTimeToLiveRequest.getDefaultInstance());
             listener.onHalfClose();
             assertThat(outlet.unsent).hasValue(bytes);
             listener.onComplete();
@@ -150,13 +150,13 @@ final class SlowReadersTest {
         var outlet = new Account();
         outlet.crowded = true;
         var call = new FakeCall<LeaseTimeToLiveResponse>(
-                Attributes.newBuilder().set(Outlet.KEY, outlet).build());
+                Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
         try (var node = new FakeNode()) {
-            var unary = new Unary<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
+            var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
                     LeaseTimeToLiveRequest.parser(), 1000, node, (_, _, _) -> {
                         throw new AssertionError("that was no request");
                     });
-            var listener = unary.startCall(call, new Metadata());
+            var listener = unaryHandler.startCall(call, new Metadata());
             listener.onMessage(new ByteArrayInputStream(new byte[] {-1, -1, -1}));
             listener.onHalfClose();
             assertThat(outlet.waiting).hasSize(1);

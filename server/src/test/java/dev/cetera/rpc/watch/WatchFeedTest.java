@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Store;
 import dev.cetera.schema.Backend;
@@ -27,7 +27,7 @@ class WatchFeedTest {
             var feed = new WatchFeed();
             feed.accept(put(store));
             var shownButNotTold = put(store);
-            var around = new WatchTurns.Surroundings(Time.system(), Runnable::run, () -> {});
+            var around = new WatchDispatcher.Environment(TimeSource.system(), Runnable::run, () -> {});
             feed.join(store, EventRing::new, server, WatchLimits.DEFAULTS, 1_000_000_000, around);
             assertThatCode(() -> feed.accept(shownButNotTold))
                     .as("the ring begins behind it")
@@ -43,7 +43,7 @@ class WatchFeedTest {
 
     private static Changes put(Store store) throws IOException {
         var txn = store.begin();
-        txn.put(WatchTestPast.bytes("k"), WatchTestPast.bytes("v"), 0);
+        txn.put(WatchTestHistory.bytes("k"), WatchTestHistory.bytes("v"), 0);
         return txn.end();
     }
 }

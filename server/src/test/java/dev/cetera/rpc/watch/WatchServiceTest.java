@@ -12,7 +12,7 @@ import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.rpc.watch.WatchTestPast.Op;
+import dev.cetera.rpc.watch.WatchTestHistory.Op;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.Status;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.cetera.rpc.watch;
 
 import dev.cetera.listener.TestServer;
-import dev.cetera.loop.Time;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
-import dev.cetera.net.PortTimes;
-import dev.cetera.node.Answer;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.watch.EventRing;
@@ -19,13 +19,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// The watch service on a socket, over a store in a list.
-final class WatchTestServer implements AutoCloseable, WatchMember {
+final class WatchTestServer implements AutoCloseable, WatchContext {
     static final long CLUSTER = 0xcafe_0000_0000_0001L;
     static final long MEMBER = 0xbeef_0000_0000_0002L;
     static final long TERM = 7;
 
     /// Its first tick is an hour away, and always will be: what it rests over is not found by chance.
-    private static final class NoTicks implements Time {
+    private static final class NoTicks implements TimeSource {
         private static final long HOUR = 3_600_000_000_000L;
 
         private final AtomicBoolean asked = new AtomicBoolean();
@@ -41,26 +41,27 @@ final class WatchTestServer implements AutoCloseable, WatchMember {
         }
     }
 
-    final WatchTestPast past = new WatchTestPast();
+    final WatchTestHistory past = new WatchTestHistory();
     final WatchLoop loop;
     final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
     volatile boolean led = true;
     final TestServer server;
     private final ManagedChannel channel;
 
-    private WatchTestServer(WatchLimits limits, int revisionsBefore, Time time, PortTimes times) throws IOException {
+    private WatchTestServer(WatchLimits limits, int revisionsBefore, TimeSource time, ConnectionTimeouts times)
+            throws IOException {
         for (int i = 0; i < revisionsBefore; i++) {
             past.put("old", "v" + i);
         }
         var ring = new EventRing(1024, 1 << 20, past.revision());
         loop = new WatchLoop(
-                around -> new WatchTurns(
+                around -> new WatchDispatcher(
                         ring,
                         past,
                         this,
                         limits,
                         20_000_000,
-                        new WatchTurns.Surroundings(time, around.past(), around.wake())),
+                        new WatchDispatcher.Environment(time, around.past(), around.wake())),
                 broken::set);
         loop.start();
         server = new TestServer(
@@ -79,19 +80,21 @@ final class WatchTestServer implements AutoCloseable, WatchMember {
     }
 
     static WatchTestServer start(WatchLimits limits) throws IOException {
-        return new WatchTestServer(limits, 0, Time.system(), PortTimes.DEFAULT);
+        return new WatchTestServer(limits, 0, TimeSource.system(), ConnectionTimeouts.DEFAULT);
     }
 
     static WatchTestServer startWithoutTicks() throws IOException {
-        return new WatchTestServer(WatchLimits.DEFAULTS, 0, new NoTicks(), PortTimes.DEFAULT);
+        return new WatchTestServer(WatchLimits.DEFAULTS, 0, new NoTicks(), ConnectionTimeouts.DEFAULT);
     }
 
     static WatchTestServer startWithPast(int revisionsBefore) throws IOException {
-        return new WatchTestServer(WatchLimits.DEFAULTS, revisionsBefore, Time.system(), PortTimes.DEFAULT);
+        return new WatchTestServer(
+                WatchLimits.DEFAULTS, revisionsBefore, TimeSource.system(), ConnectionTimeouts.DEFAULT);
     }
 
     static WatchTestServer startImpatient() throws IOException {
-        return new WatchTestServer(WatchLimits.DEFAULTS, 0, Time.system(), new PortTimes(10_000, 10_000, 200));
+        return new WatchTestServer(
+                WatchLimits.DEFAULTS, 0, TimeSource.system(), new ConnectionTimeouts(10_000, 10_000, 200));
     }
 
     WatchTestClient open() {
@@ -116,7 +119,7 @@ final class WatchTestServer implements AutoCloseable, WatchMember {
         return publish(past.delete(key));
     }
 
-    long apply(WatchTestPast.Op... ops) {
+    long apply(WatchTestHistory.Op... ops) {
         return publish(past.apply(ops));
     }
 
@@ -146,8 +149,8 @@ final class WatchTestServer implements AutoCloseable, WatchMember {
     }
 
     @Override
-    public void identify(String token, Answer<Caller> answer) {
-        answer.done(new Caller.Named(token));
+    public void identify(String token, Callback<Caller> callback) {
+        callback.done(new Caller.User(token));
     }
 
     @Override

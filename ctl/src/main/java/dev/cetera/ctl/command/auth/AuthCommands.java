@@ -6,7 +6,7 @@ import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.ctl.line.Command;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
@@ -25,11 +25,11 @@ public final class AuthCommands {
 
     private AuthCommands() {}
 
-    private static void enable(Session session) throws Failure, IOException {
+    private static void enable(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "auth enable command does not accept any arguments.");
         try {
             var _ = session.order(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
-        } catch (Failure e) {
+        } catch (CommandException e) {
             if (!"etcdserver: root user does not have root role".equals(e.getMessage())) {
                 throw e;
             }
@@ -45,7 +45,7 @@ public final class AuthCommands {
         session.say("Authentication Enabled");
     }
 
-    private static void disable(Session session) throws Failure, IOException {
+    private static void disable(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "auth disable command does not accept any arguments.");
         var _ = session.order(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
         session.say("Authentication Disabled");

@@ -11,10 +11,10 @@ import dev.cetera.api.etcdserverpb.AuthRoleListRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.Answer;
-import dev.cetera.ctl.print.AuthAnswers;
-import dev.cetera.ctl.print.Ranges;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.print.AuthPrinter;
+import dev.cetera.ctl.print.Printable;
+import dev.cetera.ctl.print.RangeEnds;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
@@ -54,36 +54,36 @@ public final class RoleCommands {
 
     private RoleCommands() {}
 
-    private static void add(Session session) throws Failure, IOException {
+    private static void add(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "role add command requires role name as its argument.");
         var name = session.word(0);
         var request = AuthRoleAddRequest.newBuilder().setName(name).build();
         var answer = session.order(AuthGrpc.getRoleAddMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "Role " + name + " created"));
+        session.print(Printable.headed(answer, answer.getHeader(), "Role " + name + " created"));
     }
 
-    private static void delete(Session session) throws Failure, IOException {
+    private static void delete(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "role delete command requires role name as its argument.");
         var name = session.word(0);
         var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
         var answer = session.order(AuthGrpc.getRoleDeleteMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "Role " + name + " deleted"));
+        session.print(Printable.headed(answer, answer.getHeader(), "Role " + name + " deleted"));
     }
 
-    private static void get(Session session) throws Failure, IOException {
+    private static void get(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "role get command requires role name as its argument.");
         var name = session.word(0);
         var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
-        session.print(AuthAnswers.role(name, session.ask(AuthGrpc.getRoleGetMethod(), request)));
+        session.print(AuthPrinter.role(name, session.ask(AuthGrpc.getRoleGetMethod(), request)));
     }
 
-    private static void list(Session session) throws Failure, IOException {
+    private static void list(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "role list command requires no arguments.");
         session.print(
-                AuthAnswers.roles(session.ask(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
+                AuthPrinter.roles(session.ask(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
     }
 
-    private static void grant(Session session) throws Failure, IOException {
+    private static void grant(Session session) throws CommandException, IOException {
         var words = session.words();
         session.needs(
                 words.size() >= 3,
@@ -98,19 +98,19 @@ public final class RoleCommands {
                         .setRangeEnd(span.end()))
                 .build();
         var answer = session.order(AuthGrpc.getRoleGrantPermissionMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "Role " + session.word(0) + " updated"));
+        session.print(Printable.headed(answer, answer.getHeader(), "Role " + session.word(0) + " updated"));
     }
 
-    private static Permission.Type type(String name) throws Failure {
+    private static Permission.Type type(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "READ" -> Permission.Type.READ;
             case "WRITE" -> Permission.Type.WRITE;
             case "READWRITE" -> Permission.Type.READWRITE;
-            default -> throw Failure.badArguments("invalid permission type: " + name);
+            default -> throw CommandException.badArguments("invalid permission type: " + name);
         };
     }
 
-    private static void revoke(Session session) throws Failure, IOException {
+    private static void revoke(Session session) throws CommandException, IOException {
         var words = session.words();
         session.needs(
                 words.size() >= 2,
@@ -125,37 +125,37 @@ public final class RoleCommands {
         var key = session.word(1);
         var what = span.end().isEmpty()
                 ? "key " + key
-                : span.end().equals(Ranges.NO_END)
+                : span.end().equals(RangeEnds.NO_END)
                         ? "range [" + key + ", <open ended>"
                         : "range [" + key + ", " + span.end().toStringUtf8() + ")";
         var text = "Permission of " + what + " is revoked from role " + session.word(0);
-        session.print(Answer.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(answer, answer.getHeader(), text));
     }
 
     /// Keys that a permission is about.
     private record Span(ByteString key, ByteString end) {
-        static Span of(Session session, List<String> words) throws Failure {
+        static Span of(Session session, List<String> words) throws CommandException {
             boolean prefix = session.flags().is("prefix");
             boolean fromKey = session.flags().is("from-key");
             var key = Session.bytes(words.getFirst());
             if (key.isEmpty()) {
                 notBoth(prefix && fromKey);
-                return new Span(Ranges.NO_END, prefix || fromKey ? Ranges.NO_END : ByteString.EMPTY);
+                return new Span(RangeEnds.NO_END, prefix || fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
             }
             if (words.size() > 1) {
                 if (prefix || fromKey) {
                     var flag = prefix ? "--prefix" : "--from-key";
-                    throw Failure.badArguments("unexpected endkey argument with " + flag + " flag");
+                    throw CommandException.badArguments("unexpected endkey argument with " + flag + " flag");
                 }
                 return new Span(key, Session.bytes(words.get(1)));
             }
             notBoth(prefix && fromKey);
-            return new Span(key, prefix ? Ranges.prefixEnd(key) : fromKey ? Ranges.NO_END : ByteString.EMPTY);
+            return new Span(key, prefix ? RangeEnds.prefixEnd(key) : fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
         }
 
-        private static void notBoth(boolean both) throws Failure {
+        private static void notBoth(boolean both) throws CommandException {
             if (both) {
-                throw Failure.badArguments("--from-key and --prefix flags are mutually exclusive");
+                throw CommandException.badArguments("--from-key and --prefix flags are mutually exclusive");
             }
         }
     }

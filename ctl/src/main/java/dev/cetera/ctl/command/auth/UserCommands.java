@@ -11,9 +11,9 @@ import dev.cetera.api.etcdserverpb.AuthUserListRequest;
 import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.Answer;
-import dev.cetera.ctl.print.AuthAnswers;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.print.AuthPrinter;
+import dev.cetera.ctl.print.Printable;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
@@ -53,7 +53,7 @@ public final class UserCommands {
 
     private UserCommands() {}
 
-    private static void add(Session session) throws Failure, IOException {
+    private static void add(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user add command requires user name as its argument.");
         var name = session.word(0);
         int colon = name.indexOf(':');
@@ -65,47 +65,47 @@ public final class UserCommands {
                 .setPassword(password)
                 .build();
         var answer = session.order(AuthGrpc.getUserAddMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "User " + user + " created"));
+        session.print(Printable.headed(answer, answer.getHeader(), "User " + user + " created"));
     }
 
-    private static String password(Session session, String user) throws Failure, IOException {
+    private static String password(Session session, String user) throws CommandException, IOException {
         return session.flags().is("interactive")
                 ? session.passwords().choose(user)
                 : session.passwords().word();
     }
 
-    private static void delete(Session session) throws Failure, IOException {
+    private static void delete(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user delete command requires user name as its argument.");
         var name = session.word(0);
         var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
         var answer = session.order(AuthGrpc.getUserDeleteMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "User " + name + " deleted"));
+        session.print(Printable.headed(answer, answer.getHeader(), "User " + name + " deleted"));
     }
 
-    private static void get(Session session) throws Failure, IOException {
+    private static void get(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user get command requires user name as its argument.");
         var name = session.word(0);
         var request = AuthUserGetRequest.newBuilder().setName(name).build();
         var answer = session.ask(AuthGrpc.getUserGetMethod(), request);
         if (!session.flags().is("detail")) {
-            session.print(AuthAnswers.user(name, answer));
+            session.print(AuthPrinter.user(name, answer));
             return;
         }
         session.say("User: " + name);
         for (var role : answer.getRolesList()) {
             session.say("");
             var asked = AuthRoleGetRequest.newBuilder().setRole(role).build();
-            session.print(AuthAnswers.role(role, session.ask(AuthGrpc.getRoleGetMethod(), asked)));
+            session.print(AuthPrinter.role(role, session.ask(AuthGrpc.getRoleGetMethod(), asked)));
         }
     }
 
-    private static void list(Session session) throws Failure, IOException {
+    private static void list(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "user list command requires no arguments.");
         session.print(
-                AuthAnswers.users(session.ask(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
+                AuthPrinter.users(session.ask(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
     }
 
-    private static void changePassword(Session session) throws Failure, IOException {
+    private static void changePassword(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user passwd command requires user name as its argument.");
         var name = session.word(0);
         var request = AuthUserChangePasswordRequest.newBuilder()
@@ -113,10 +113,10 @@ public final class UserCommands {
                 .setPassword(password(session, name))
                 .build();
         var answer = session.order(AuthGrpc.getUserChangePasswordMethod(), request);
-        session.print(Answer.headed(answer, answer.getHeader(), "Password updated"));
+        session.print(Printable.headed(answer, answer.getHeader(), "Password updated"));
     }
 
-    private static void grant(Session session) throws Failure, IOException {
+    private static void grant(Session session) throws CommandException, IOException {
         session.needs(
                 session.words().size() == 2, "user grant command requires user name and role name as its argument.");
         var request = AuthUserGrantRoleRequest.newBuilder()
@@ -125,10 +125,10 @@ public final class UserCommands {
                 .build();
         var answer = session.order(AuthGrpc.getUserGrantRoleMethod(), request);
         var text = "Role " + session.word(1) + " is granted to user " + session.word(0);
-        session.print(Answer.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(answer, answer.getHeader(), text));
     }
 
-    private static void revoke(Session session) throws Failure, IOException {
+    private static void revoke(Session session) throws CommandException, IOException {
         session.needs(
                 session.words().size() == 2, "user revoke-role requires user name and role name as its argument.");
         var request = AuthUserRevokeRoleRequest.newBuilder()
@@ -137,6 +137,6 @@ public final class UserCommands {
                 .build();
         var answer = session.order(AuthGrpc.getUserRevokeRoleMethod(), request);
         var text = "Role " + session.word(1) + " is revoked from user " + session.word(0);
-        session.print(Answer.headed(answer, answer.getHeader(), text));
+        session.print(Printable.headed(answer, answer.getHeader(), text));
     }
 }

@@ -8,20 +8,20 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
-import dev.cetera.client.transport.Repeat;
-import dev.cetera.ctl.check.Load;
-import dev.cetera.ctl.check.Pace;
-import dev.cetera.ctl.check.Samples;
-import dev.cetera.ctl.check.Writers;
+import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.ctl.check.LatencySamples;
+import dev.cetera.ctl.check.LoadGenerator;
+import dev.cetera.ctl.check.LoadProfile;
+import dev.cetera.ctl.check.RateLimiter;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.ProgressBar;
-import dev.cetera.ctl.print.Ranges;
+import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.time.Duration;
@@ -81,23 +81,24 @@ public final class CheckCommands {
         return Flag.text("prefix", initial, "The prefix for writing the " + whose + " keys.");
     }
 
-    private static Load load(Session session) throws Failure {
+    private static LoadProfile load(Session session) throws CommandException {
         var name = session.flags().text("load");
-        return Load.named(name).orElseThrow(() -> new Failure(Exit.BAD_FEATURE, "unknown load option " + name));
+        return LoadProfile.named(name)
+                .orElseThrow(() -> new CommandException(ExitCode.BAD_FEATURE, "unknown load option " + name));
     }
 
-    private static void performance(Session session) throws Failure, IOException, InterruptedException {
+    private static void performance(Session session) throws CommandException, IOException, InterruptedException {
         var load = load(session);
         var prefix = emptyPrefix(session, "first.");
-        var samples = new Samples();
-        var writers = writers(session, load, prefix, 256, 1024, samples);
+        var latencySamples = new LatencySamples();
+        var loadGenerator = writers(session, load, prefix, 256, 1024, latencySamples);
         long begun = System.nanoTime();
-        var pace = new Pace(
+        var rateLimiter = new RateLimiter(
                 load.writesPerSecond(),
                 load.clients(),
                 begun,
                 Duration.ofSeconds(SECONDS).toNanos());
-        try (var bar = session.progress(ProgressBar.Appears.AT_ONCE, SECONDS, String::valueOf)) {
+        try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, SECONDS, String::valueOf)) {
             var clock = Thread.ofVirtual().name("clock").start(() -> {
                 try {
                     for (int i = 0; i < SECONDS; i++) {
@@ -108,15 +109,16 @@ public final class CheckCommands {
                     Thread.currentThread().interrupt();
                 }
             });
-            writers.atPace(pace);
+            loadGenerator.atPace(rateLimiter);
             clock.join();
         }
-        var summary = samples.summary(System.nanoTime() - begun);
+        var summary = latencySamples.summary(System.nanoTime() - begun);
         tidy(session, prefix);
         judge(session, load, summary);
     }
 
-    private static void judge(Session session, Load load, Samples.Summary summary) throws Failure {
+    private static void judge(Session session, LoadProfile load, LatencySamples.Summary summary)
+            throws CommandException {
         boolean good = summary.errors().isEmpty();
         tellErrors(session, summary);
         int rate = (int) summary.perSecond() + 1;
@@ -130,7 +132,7 @@ public final class CheckCommands {
         session.say((even ? "PASS: Stddev is " : "Stddev too high: ") + seconds(summary.deviation()));
         if (!(good && fast && prompt && even)) {
             session.say("FAIL");
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
         session.say("PASS");
     }
@@ -139,62 +141,62 @@ public final class CheckCommands {
         return String.format(Locale.ROOT, "%fs", value);
     }
 
-    private static void tellErrors(Session session, Samples.Summary summary) {
+    private static void tellErrors(Session session, LatencySamples.Summary summary) {
         if (!summary.errors().isEmpty()) {
             session.say("FAIL: too many errors");
             summary.errors().forEach((error, count) -> session.say("FAIL: ERROR(" + error + ") -> " + count));
         }
     }
 
-    private static void dataScale(Session session) throws Failure, IOException, InterruptedException {
+    private static void dataScale(Session session) throws CommandException, IOException, InterruptedException {
         var load = load(session);
         var prefix = emptyPrefix(session, "first");
-        var samples = new Samples();
+        var latencySamples = new LatencySamples();
         var memory = new MemberMemory(session.target());
         double before = memory(session, memory, "before");
         session.say("Start data scale check for work load [" + load.pairs()
                 + " key-value pairs, 1024 bytes per key-value, " + load.clients() + " concurrent clients].");
         session.terminal().out().flush();
-        var writers = writers(session, load, prefix, 512, 512, samples);
-        try (var bar = session.progress(ProgressBar.Appears.AT_ONCE, load.pairs(), String::valueOf)) {
-            writers.all(load.pairs(), () -> bar.add(1));
+        var loadGenerator = writers(session, load, prefix, 512, 512, latencySamples);
+        try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, load.pairs(), String::valueOf)) {
+            loadGenerator.all(load.pairs(), () -> bar.add(1));
         }
         double after = memory(session, memory, "after");
         tidy(session, prefix);
-        var summary = samples.summary(1);
+        var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
             tellErrors(session, summary);
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
         var megabytes = String.format(Locale.ROOT, "%.2f", (after - before) / (1024 * 1024));
         session.say("PASS: Approximate system memory used : " + megabytes + " MB.");
     }
 
     private static double memory(Session session, MemberMemory memory, String when)
-            throws Failure, InterruptedException {
+            throws CommandException, InterruptedException {
         try {
             return memory.residentBytes();
         } catch (IOException e) {
             session.say(String.valueOf(e.getMessage()));
             session.say("FAIL: Could not read process_resident_memory_bytes " + when + " the put operations.");
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
     }
 
     /// Keys that are there already are somebody's, and not to be deleted in the end.
-    private static ByteString emptyPrefix(Session session, String lastWord) throws Failure, IOException {
+    private static ByteString emptyPrefix(Session session, String lastWord) throws CommandException, IOException {
         var prefix = session.flags().text("prefix");
         var bytes = Session.bytes(session.flags().raw("prefix"));
         var request = RangeRequest.newBuilder()
                 .setKey(first(bytes))
-                .setRangeEnd(Ranges.prefixEnd(bytes))
+                .setRangeEnd(RangeEnds.prefixEnd(bytes))
                 .setLimit(1)
                 .build();
-        var answer =
-                session.call(KVGrpc.getRangeMethod(), request, Repeat.ALWAYS, Duration.ofSeconds(SECONDS), Exit.ERROR);
+        var answer = session.call(
+                KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, Duration.ofSeconds(SECONDS), ExitCode.ERROR);
         if (answer.getKvsCount() > 0) {
-            throw new Failure(
-                    Exit.INVALID_INPUT,
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT,
                     "prefix " + GoText.quoted(prefix) + " has keys. Delete with etcdctl del --prefix " + prefix + " "
                             + lastWord);
         }
@@ -202,33 +204,39 @@ public final class CheckCommands {
     }
 
     private static ByteString first(ByteString prefix) {
-        return prefix.isEmpty() ? Ranges.NO_END : prefix;
+        return prefix.isEmpty() ? RangeEnds.NO_END : prefix;
     }
 
-    private static Writers writers(
-            Session session, Load load, ByteString prefix, int keyBytes, int valueBytes, Samples samples)
-            throws Failure, IOException {
+    private static LoadGenerator writers(
+            Session session,
+            LoadProfile load,
+            ByteString prefix,
+            int keyBytes,
+            int valueBytes,
+            LatencySamples latencySamples)
+            throws CommandException, IOException {
         var connections = new ArrayList<Rpc>();
         for (int i = 0; i < Math.min(CONNECTIONS, load.clients()); i++) {
             connections.add(session.connect(session.target()));
         }
         var value = ByteString.copyFrom(new byte[valueBytes]);
         var turn = new AtomicInteger();
-        return new Writers(load.clients(), prefix, keyBytes, samples, key -> {
+        return new LoadGenerator(load.clients(), prefix, keyBytes, latencySamples, key -> {
             var put = PutRequest.newBuilder().setKey(key).setValue(value).build();
             var _ = connections
                     .get(Math.floorMod(turn.getAndIncrement(), connections.size()))
-                    .call(KVGrpc.getPutMethod(), put, Repeat.IF_NOT_SENT, null);
+                    .call(KVGrpc.getPutMethod(), put, RetryPolicy.IF_NOT_SENT, null);
         });
     }
 
     /// Deletes what was written, and what it left behind if that was asked for.
-    private static void tidy(Session session, ByteString prefix) throws Failure, IOException {
+    private static void tidy(Session session, ByteString prefix) throws CommandException, IOException {
         var delete = DeleteRangeRequest.newBuilder()
                 .setKey(first(prefix))
-                .setRangeEnd(Ranges.prefixEnd(prefix))
+                .setRangeEnd(RangeEnds.prefixEnd(prefix))
                 .build();
-        var deleted = session.call(KVGrpc.getDeleteRangeMethod(), delete, Repeat.IF_NOT_SENT, TIDY_LIMIT, Exit.ERROR);
+        var deleted = session.call(
+                KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, TIDY_LIMIT, ExitCode.ERROR);
         if (session.flags().is("auto-compact")) {
             compact(session, deleted.getHeader().getRevision());
         }
@@ -239,17 +247,17 @@ public final class CheckCommands {
         }
     }
 
-    private static void compact(Session session, long revision) throws Failure, IOException {
+    private static void compact(Session session, long revision) throws CommandException, IOException {
         session.say("Compacting with revision " + revision);
         var request = CompactionRequest.newBuilder()
                 .setRevision(revision)
                 .setPhysical(true)
                 .build();
-        var _ = session.call(KVGrpc.getCompactMethod(), request, Repeat.IF_NOT_SENT, TIDY_LIMIT, Exit.ERROR);
+        var _ = session.call(KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, TIDY_LIMIT, ExitCode.ERROR);
         session.say("Compacted with revision " + revision);
     }
 
-    private static void defragment(Session session, String endpoint) throws Failure, IOException {
+    private static void defragment(Session session, String endpoint) throws CommandException, IOException {
         session.say("Defragmenting " + GoText.quoted(endpoint));
         try {
             var _ = session.rpc()
@@ -259,7 +267,7 @@ public final class CheckCommands {
                             DefragmentRequest.getDefaultInstance(),
                             TIDY_LIMIT);
         } catch (RpcException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
         session.say("Defragmented " + GoText.quoted(endpoint));
     }

@@ -7,17 +7,17 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.ClusterAnswers;
-import dev.cetera.ctl.print.ClusterAnswers.Health;
-import dev.cetera.ctl.print.Out;
+import dev.cetera.ctl.print.ClusterPrinter;
+import dev.cetera.ctl.print.ClusterPrinter.Health;
+import dev.cetera.ctl.print.Output;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +52,7 @@ public final class EndpointCommands {
 
     private EndpointCommands() {}
 
-    private static void health(Session session) throws Failure, IOException, InterruptedException {
+    private static void health(Session session) throws CommandException, IOException, InterruptedException {
         var target = session.target();
         var limit = session.timeout();
         // In the order in which they are done.
@@ -67,10 +67,10 @@ public final class EndpointCommands {
             thread.join();
         }
         var all = List.copyOf(found);
-        var complaints = new Out(session.terminal().err(), Out.Bytes.RAW, Out.Pairs.KEYS_AND_VALUES);
-        session.print(ClusterAnswers.health(all, complaints));
+        var complaints = new Output(session.terminal().err(), Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES);
+        session.print(ClusterPrinter.health(all, complaints));
         if (!all.stream().allMatch(Health::isGood)) {
-            throw new Failure(Exit.ERROR, "unhealthy cluster");
+            throw new CommandException(ExitCode.ERROR, "unhealthy cluster");
         }
     }
 
@@ -81,7 +81,7 @@ public final class EndpointCommands {
         String error;
         try (var rpc = Rpc.to(target)) {
             begun = System.nanoTime();
-            var _ = rpc.call(KVGrpc.getRangeMethod(), request, Repeat.ALWAYS, limit);
+            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, limit);
             error = "";
         } catch (RpcException | IllegalArgumentException e) {
             var text = String.valueOf(e.getMessage());
@@ -90,9 +90,9 @@ public final class EndpointCommands {
         return new Health(endpoint, Duration.ofNanos(System.nanoTime() - begun), error);
     }
 
-    private static void status(Session session) throws Failure, IOException {
+    private static void status(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
-        var found = new ArrayList<ClusterAnswers.Status>();
+        var found = new ArrayList<ClusterPrinter.Status>();
         var failed = false;
         for (var endpoint : endpoints(session)) {
             try {
@@ -101,41 +101,41 @@ public final class EndpointCommands {
                         MaintenanceGrpc.getStatusMethod(),
                         StatusRequest.getDefaultInstance(),
                         session.timeout());
-                found.add(new ClusterAnswers.Status(endpoint, answer));
+                found.add(new ClusterPrinter.Status(endpoint, answer));
             } catch (RpcException e) {
                 failed = true;
                 session.complain("Failed to get the status of endpoint " + endpoint + " (" + e.getMessage() + ")");
             }
         }
-        session.print(ClusterAnswers.status(found));
+        session.print(ClusterPrinter.status(found));
         if (failed) {
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
     }
 
-    private static void hashKv(Session session) throws Failure, IOException {
+    private static void hashKv(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
         var request = HashKVRequest.newBuilder()
                 .setRevision(session.flags().number("rev"))
                 .build();
-        var found = new ArrayList<ClusterAnswers.Hash>();
+        var found = new ArrayList<ClusterPrinter.Hash>();
         var failure = "";
         for (var endpoint : endpoints(session)) {
             try {
                 var answer = rpc.callAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request, session.timeout());
-                found.add(new ClusterAnswers.Hash(endpoint, answer));
+                found.add(new ClusterPrinter.Hash(endpoint, answer));
             } catch (RpcException e) {
                 failure = String.valueOf(e.getMessage());
                 session.complain("Failed to get the hash of endpoint " + endpoint + " (" + failure + ")");
             }
         }
-        session.print(ClusterAnswers.hashes(found));
+        session.print(ClusterPrinter.hashes(found));
         if (!failure.isEmpty()) {
-            throw new Failure(Exit.ERROR, failure);
+            throw new CommandException(ExitCode.ERROR, failure);
         }
     }
 
-    private static List<String> endpoints(Session session) throws Failure, IOException {
+    private static List<String> endpoints(Session session) throws CommandException, IOException {
         if (!session.flags().is("cluster")) {
             return session.flags().list("endpoints");
         }
@@ -145,13 +145,14 @@ public final class EndpointCommands {
                     .call(
                             ClusterGrpc.getMemberListMethod(),
                             MemberListRequest.getDefaultInstance(),
-                            Repeat.ALWAYS,
+                            RetryPolicy.ALWAYS,
                             session.timeout());
             return answer.getMembersList().stream()
                     .flatMap(member -> member.getClientURLsList().stream())
                     .toList();
         } catch (RpcException e) {
-            throw new Failure(Exit.ERROR, "failed to fetch endpoints from etcd cluster member list: " + e.getMessage());
+            throw new CommandException(
+                    ExitCode.ERROR, "failed to fetch endpoints from etcd cluster member list: " + e.getMessage());
         }
     }
 }

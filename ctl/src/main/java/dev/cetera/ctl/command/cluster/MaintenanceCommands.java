@@ -6,11 +6,11 @@ import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.ctl.line.Command;
-import dev.cetera.ctl.print.ClusterAnswers;
+import dev.cetera.ctl.print.ClusterPrinter;
 import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
@@ -31,12 +31,12 @@ public final class MaintenanceCommands {
 
     private MaintenanceCommands() {}
 
-    private static void alarms(Session session) throws Failure, IOException {
+    private static void alarms(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "alarm list command accepts no arguments");
-        session.print(ClusterAnswers.alarms(raised(session)));
+        session.print(ClusterPrinter.alarms(raised(session)));
     }
 
-    private static AlarmResponse raised(Session session) throws Failure, IOException {
+    private static AlarmResponse raised(Session session) throws CommandException, IOException {
         return session.ask(
                 MaintenanceGrpc.getAlarmMethod(),
                 AlarmRequest.newBuilder()
@@ -44,7 +44,7 @@ public final class MaintenanceCommands {
                         .build());
     }
 
-    private static void disarm(Session session) throws Failure, IOException {
+    private static void disarm(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "alarm disarm command accepts no arguments");
         var all = AlarmResponse.newBuilder();
         for (var alarm : raised(session).getAlarmsList()) {
@@ -56,16 +56,16 @@ public final class MaintenanceCommands {
             all.addAllAlarms(
                     session.ask(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
         }
-        session.print(ClusterAnswers.alarms(all.build()));
+        session.print(ClusterPrinter.alarms(all.build()));
     }
 
-    private static void moveLeader(Session session) throws Failure, IOException {
+    private static void moveLeader(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "move-leader command needs 1 argument");
         long to;
         try {
             to = GoNumbers.parseUnsigned(session.word(0), 16);
         } catch (IllegalArgumentException e) {
-            throw Failure.badArguments(String.valueOf(e.getMessage()));
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
         var rpc = session.rpc();
         try {
@@ -79,14 +79,14 @@ public final class MaintenanceCommands {
                     var request = MoveLeaderRequest.newBuilder().setTargetID(to).build();
                     var answer =
                             rpc.callAt(endpoint, MaintenanceGrpc.getMoveLeaderMethod(), request, session.timeout());
-                    session.print(ClusterAnswers.movedLeader(status.getLeader(), to, answer));
+                    session.print(ClusterPrinter.movedLeader(status.getLeader(), to, answer));
                     return;
                 }
             }
         } catch (RpcException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
-        throw Failure.badArguments("no leader endpoint given at ["
+        throw CommandException.badArguments("no leader endpoint given at ["
                 + String.join(" ", session.target().endpoints()) + "]");
     }
 }

@@ -11,12 +11,12 @@ import dev.cetera.cluster.BadClusterException;
 import dev.cetera.cluster.PeerUrls;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.ClusterAnswers;
+import dev.cetera.ctl.print.ClusterPrinter;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.print.GoText;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,20 +57,20 @@ public final class MemberCommands {
 
     private MemberCommands() {}
 
-    private static void add(Session session) throws Failure, IOException {
+    private static void add(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "member name not provided.");
         var urls = urls(session);
         try {
             var _ = PeerUrls.parse(urls);
         } catch (BadClusterException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
         var request = MemberAddRequest.newBuilder()
                 .addAllPeerURLs(urls)
                 .setIsLearner(session.flags().is("learner"))
                 .build();
         var answer = session.order(ClusterGrpc.getMemberAddMethod(), request);
-        session.print(ClusterAnswers.added(answer));
+        session.print(ClusterPrinter.added(answer));
         if (session.format() == Format.SIMPLE) {
             settings(session, answer);
         }
@@ -92,45 +92,45 @@ public final class MemberCommands {
         session.say("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
-    private static void remove(Session session) throws Failure, IOException {
+    private static void remove(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
-        session.print(ClusterAnswers.removed(id, session.order(ClusterGrpc.getMemberRemoveMethod(), request)));
+        session.print(ClusterPrinter.removed(id, session.order(ClusterGrpc.getMemberRemoveMethod(), request)));
     }
 
-    private static void update(Session session) throws Failure, IOException {
+    private static void update(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberUpdateRequest.newBuilder()
                 .setID(id)
                 .addAllPeerURLs(urls(session))
                 .build();
-        session.print(ClusterAnswers.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request)));
+        session.print(ClusterPrinter.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request)));
     }
 
     /// Clusters before 3.4 have no learners, and say that they don't know the call.
-    private static void promote(Session session) throws Failure, IOException {
+    private static void promote(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberPromoteRequest.newBuilder().setID(id).build();
-        session.print(ClusterAnswers.promoted(id, session.order(ClusterGrpc.getMemberPromoteMethod(), request)));
+        session.print(ClusterPrinter.promoted(id, session.order(ClusterGrpc.getMemberPromoteMethod(), request)));
     }
 
-    private static void list(Session session) throws Failure, IOException {
+    private static void list(Session session) throws CommandException, IOException {
         var answer = session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
-        session.print(ClusterAnswers.members(answer));
+        session.print(ClusterPrinter.members(answer));
     }
 
-    private static List<String> urls(Session session) throws Failure {
+    private static List<String> urls(Session session) throws CommandException {
         var urls = session.flags().text("peer-urls");
         session.needs(!urls.isEmpty(), "member peer urls not provided.");
         return Arrays.asList(urls.split(",", -1));
     }
 
-    private static long id(Session session) throws Failure {
+    private static long id(Session session) throws CommandException {
         session.needs(session.words().size() == 1, "member ID is not provided");
         try {
             return GoNumbers.parseUnsigned(session.word(0), 16);
         } catch (IllegalArgumentException e) {
-            throw Failure.badArguments("bad member ID arg (" + e.getMessage() + "), expecting ID in Hex");
+            throw CommandException.badArguments("bad member ID arg (" + e.getMessage() + "), expecting ID in Hex");
         }
     }
 }

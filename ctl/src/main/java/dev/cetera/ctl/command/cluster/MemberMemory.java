@@ -1,6 +1,6 @@
 package dev.cetera.ctl.command.cluster;
 
-import dev.cetera.client.transport.Security;
+import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.ctl.rpc.Target;
 import java.io.IOException;
 import java.net.URI;
@@ -18,7 +18,7 @@ final class MemberMemory {
     MemberMemory(Target target) {
         this.target = target;
         var endpoint = target.endpoints().getFirst();
-        var scheme = target.encryption().wanted() == Target.Wanted.UNLESS_HTTP ? "https://" : "http://";
+        var scheme = target.encryption().wanted() == Target.TlsMode.UNLESS_HTTP ? "https://" : "http://";
         this.address = (endpoint.contains("://") ? endpoint : scheme + endpoint) + "/metrics";
     }
 
@@ -27,8 +27,8 @@ final class MemberMemory {
         var builder = HttpClient.newBuilder().connectTimeout(target.dialTimeout());
         if (address.startsWith("https://")) {
             var tls = target.encryption();
-            var checks = tls.checks() == Target.Checks.ALL ? Security.Checks.ALL : Security.Checks.NONE;
-            builder.sslContext(Security.context(tls.authorities(), tls.certificate(), tls.key(), checks));
+            var checks = tls.checks() == Target.Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
+            builder.sslContext(TlsContexts.context(tls.authorities(), tls.certificate(), tls.key(), checks));
         }
         try (var http = builder.build()) {
             var request = HttpRequest.newBuilder(URI.create(address)).build();

@@ -11,14 +11,14 @@ import dev.cetera.client.Value;
 import dev.cetera.client.concurrency.Election;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.KeyAnswers;
+import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
-import dev.cetera.ctl.session.Messages;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InterruptibleWait;
+import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Signals;
-import dev.cetera.ctl.session.Waiting;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
@@ -32,7 +32,7 @@ public final class ElectCommand {
 
     private ElectCommand() {}
 
-    private static void run(Session session) throws Failure, IOException, InterruptedException {
+    private static void run(Session session) throws CommandException, IOException, InterruptedException {
         int count = session.words().size();
         session.needs(
                 count == 1 || count == 2, "elect takes one election name argument and an optional proposal argument.");
@@ -48,46 +48,47 @@ public final class ElectCommand {
                 campaign(session, election, Value.of(proposal.asReadOnlyByteBuffer()));
             }
         } catch (EtcdException e) {
-            throw new Failure(Exit.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
         }
     }
 
     private static void campaign(Session session, Election election, Value proposal)
-            throws Failure, IOException, InterruptedException {
+            throws CommandException, IOException, InterruptedException {
         var client = session.client(); // may ask for a password, and who reads what is typed can't be interrupted
         // Interrupted from the first step on, or a lease that was just granted would outlive the program.
         try (var _ = Signals.leaveTime();
-                var lease = Waiting.interruptibly(() -> dev.cetera.client.concurrency.Session.open(client))) {
-            var office = Waiting.interruptibly(() -> election.campaign(lease, proposal));
+                var lease = InterruptibleWait.interruptibly(() -> dev.cetera.client.concurrency.Session.open(client))) {
+            var office = InterruptibleWait.interruptibly(() -> election.campaign(lease, proposal));
             var request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFrom(office.key().buffer()))
                     .build();
-            session.print(KeyAnswers.range(session.ask(KVGrpc.getRangeMethod(), request)));
-            switch (Waiting.untilSignalOr(lease.lost())) {
+            session.print(KeyPrinter.range(session.ask(KVGrpc.getRangeMethod(), request)));
+            switch (InterruptibleWait.untilSignalOr(lease.lost())) {
                 case SIGNAL -> office.resign();
-                case LOST -> throw new Failure(Exit.ERROR, "elect: session expired");
+                case LOST -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
             }
         }
     }
 
-    private static void observe(Session session, Election election) throws Failure, IOException {
+    private static void observe(Session session, Election election) throws CommandException, IOException {
         // Leaders are shown on other threads than the one that runs the command and fails with it.
-        var failed = new CompletableFuture<Failure>();
+        var failed = new CompletableFuture<CommandException>();
         try (var view = election.observe(session.client(), leader -> show(session, leader, failed))) {
-            if (Waiting.untilSignalOr(CompletableFuture.anyOf(view.ended(), failed)) == Waiting.End.LOST) {
-                throw failed.getNow(new Failure(Exit.ERROR, "elect: observer lost"));
+            if (InterruptibleWait.untilSignalOr(CompletableFuture.anyOf(view.ended(), failed))
+                    == InterruptibleWait.End.LOST) {
+                throw failed.getNow(new CommandException(ExitCode.ERROR, "elect: observer lost"));
             }
         }
     }
 
-    private static void show(Session session, KeyValue leader, CompletableFuture<Failure> failed) {
+    private static void show(Session session, KeyValue leader, CompletableFuture<CommandException> failed) {
         var answer = RangeResponse.newBuilder()
                 .setHeader(ResponseHeader.newBuilder().setRevision(leader.modRevision()))
-                .addKvs(Messages.pair(leader))
+                .addKvs(ProtoMessages.pair(leader))
                 .build();
         try {
-            session.print(KeyAnswers.range(answer));
-        } catch (Failure e) {
+            session.print(KeyPrinter.range(answer));
+        } catch (CommandException e) {
             failed.complete(e);
         }
     }

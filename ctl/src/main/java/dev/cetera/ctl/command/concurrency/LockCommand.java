@@ -6,14 +6,14 @@ import dev.cetera.client.EtcdException;
 import dev.cetera.client.concurrency.Mutex;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.KeyAnswers;
+import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Exec;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Signals;
-import dev.cetera.ctl.session.Waiting;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,51 +29,52 @@ public final class LockCommand {
 
     private LockCommand() {}
 
-    private static void run(Session session) throws Failure, IOException, InterruptedException {
+    private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var words = session.words();
         session.needs(!words.isEmpty(), "lock takes a lock name argument and an optional command to execute.");
         var ttl = Duration.ofSeconds(session.flags().number("ttl"));
         var client = session.client(); // may ask for a password, and who reads what is typed can't be interrupted
         // Interrupted from the first step on, or a lease that was just granted would outlive the program.
         try (var _ = Signals.leaveTime();
-                var lease = Waiting.interruptibly(() -> dev.cetera.client.concurrency.Session.open(client, ttl))) {
-            var held = Waiting.interruptibly(() -> new Mutex(lease, Session.key(words.getFirst())).lock());
+                var lease = InterruptibleWait.interruptibly(
+                        () -> dev.cetera.client.concurrency.Session.open(client, ttl))) {
+            var held = InterruptibleWait.interruptibly(() -> new Mutex(lease, Session.key(words.getFirst())).lock());
             if (words.size() > 1) {
                 exec(session, held, words.subList(1, words.size()));
             } else {
                 hold(session, lease, held);
             }
         } catch (EtcdException e) {
-            throw new Failure(Exit.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
         }
     }
 
     private static void exec(Session session, Mutex.Held held, List<String> command)
-            throws Failure, IOException, InterruptedException {
+            throws CommandException, IOException, InterruptedException {
         var environment =
                 Map.of("ETCD_LOCK_KEY", held.key().string(), "ETCD_LOCK_REV", String.valueOf(held.fencingToken()));
         // What runs under the lock must not outlast it. To free the lock may take as long as it lives, if no member
         // answers, so that holds no signal back.
-        var failure = Waiting.undisturbed(() -> Exec.run(session, command, environment));
+        var failure = InterruptibleWait.undisturbed(() -> Exec.run(session, command, environment));
         held.unlock();
         if (!failure.isEmpty()) {
-            throw new Failure(Exit.ERROR, failure);
+            throw new CommandException(ExitCode.ERROR, failure);
         }
     }
 
     private static void hold(Session session, dev.cetera.client.concurrency.Session lease, Mutex.Held held)
-            throws Failure, IOException {
+            throws CommandException, IOException {
         var request = RangeRequest.newBuilder()
                 .setKey(com.google.protobuf.ByteString.copyFrom(held.key().buffer()))
                 .build();
         var answer = session.ask(KVGrpc.getRangeMethod(), request);
         if (answer.getKvsCount() == 0) {
-            throw new Failure(Exit.ERROR, "lock lost on init");
+            throw new CommandException(ExitCode.ERROR, "lock lost on init");
         }
-        session.print(KeyAnswers.range(answer));
-        switch (Waiting.untilSignalOr(lease.lost())) {
+        session.print(KeyPrinter.range(answer));
+        switch (InterruptibleWait.untilSignalOr(lease.lost())) {
             case SIGNAL -> held.unlock();
-            case LOST -> throw new Failure(Exit.ERROR, "session expired");
+            case LOST -> throw new CommandException(ExitCode.ERROR, "session expired");
         }
     }
 }

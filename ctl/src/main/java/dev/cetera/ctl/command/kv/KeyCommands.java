@@ -5,10 +5,10 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;
-import dev.cetera.ctl.print.KeyAnswers;
-import dev.cetera.ctl.print.Out;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.print.KeyPrinter;
+import dev.cetera.ctl.print.Output;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 
@@ -53,29 +53,29 @@ public final class KeyCommands {
 
     private KeyCommands() {}
 
-    private static void get(Session session) throws Failure, IOException {
+    private static void get(Session session) throws CommandException, IOException {
         var answer = session.ask(KVGrpc.getRangeMethod(), KeyRequests.get(session.line()));
         var out = session.out();
         if (session.flags().is("print-value-only")) {
             session.needs(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
-            out = out.showing(Out.Pairs.VALUES);
+            out = out.showing(Output.Pairs.VALUES);
         }
-        session.print(KeyAnswers.range(answer), out);
+        session.print(KeyPrinter.range(answer), out);
     }
 
-    private static void put(Session session) throws Failure, IOException {
+    private static void put(Session session) throws CommandException, IOException {
         var request = KeyRequests.put(session.line(), session.terminal().in());
-        session.print(KeyAnswers.put(session.order(KVGrpc.getPutMethod(), request)));
+        session.print(KeyPrinter.put(session.order(KVGrpc.getPutMethod(), request)));
     }
 
-    private static void delete(Session session) throws Failure, IOException {
+    private static void delete(Session session) throws CommandException, IOException {
         var request = KeyRequests.delete(session.line());
-        session.print(KeyAnswers.delete(session.order(KVGrpc.getDeleteRangeMethod(), request)));
+        session.print(KeyPrinter.delete(session.order(KVGrpc.getDeleteRangeMethod(), request)));
     }
 
-    private static void compact(Session session) throws Failure, IOException {
+    private static void compact(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "compaction command needs 1 argument.");
-        long revision = Session.number(session.word(0), Exit.ERROR, "", "", 10);
+        long revision = Session.number(session.word(0), ExitCode.ERROR, "", "", 10);
         var request = CompactionRequest.newBuilder()
                 .setRevision(revision)
                 .setPhysical(session.flags().is("physical"))

@@ -7,9 +7,9 @@ import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.GoText;
-import dev.cetera.ctl.print.Ranges;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.print.RangeEnds;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,12 +44,12 @@ final class KeyRequests {
 
     private record Span(ByteString key, ByteString end) {}
 
-    private static Span span(CommandLine<?> line) throws Failure {
+    private static Span span(CommandLine<?> line) throws CommandException {
         var words = line.words();
         boolean prefix = line.flags().is("prefix");
         boolean fromKey = line.flags().is("from-key");
         if (words.size() > 1 && (prefix || fromKey)) {
-            throw Failure.badArguments(
+            throw CommandException.badArguments(
                     "too many arguments, only accept one argument when `--prefix` or `--from-key`" + " is set.");
         }
         var key = Session.bytes(words.getFirst());
@@ -57,28 +57,29 @@ final class KeyRequests {
             return new Span(key, Session.bytes(words.get(1)));
         }
         if (prefix && !key.isEmpty()) {
-            return new Span(key, Ranges.prefixEnd(key));
+            return new Span(key, RangeEnds.prefixEnd(key));
         }
         return prefix || fromKey
-                ? new Span(key.isEmpty() ? Ranges.NO_END : key, Ranges.NO_END)
+                ? new Span(key.isEmpty() ? RangeEnds.NO_END : key, RangeEnds.NO_END)
                 : new Span(key, ByteString.EMPTY);
     }
 
-    private static void notBoth(CommandLine<?> line) throws Failure {
+    private static void notBoth(CommandLine<?> line) throws CommandException {
         if (line.flags().is("prefix") && line.flags().is("from-key")) {
-            throw Failure.badArguments("`--prefix` and `--from-key` cannot be set at the same time, choose one.");
+            throw CommandException.badArguments(
+                    "`--prefix` and `--from-key` cannot be set at the same time, choose one.");
         }
     }
 
-    static RangeRequest get(CommandLine<?> line) throws Failure {
+    static RangeRequest get(CommandLine<?> line) throws CommandException {
         var flags = line.flags();
         if (line.words().isEmpty()) {
-            throw Failure.badArguments("range command needs arguments.");
+            throw CommandException.badArguments("range command needs arguments.");
         }
         notBoth(line);
         var consistency = flags.text("consistency");
         if (!consistency.equals("s") && !consistency.equals("l")) {
-            throw new Failure(Exit.BAD_FEATURE, "unknown consistency flag " + GoText.quoted(consistency));
+            throw new CommandException(ExitCode.BAD_FEATURE, "unknown consistency flag " + GoText.quoted(consistency));
         }
         var span = span(line);
         var order = order(flags.text("order"));
@@ -98,49 +99,49 @@ final class KeyRequests {
                 .build();
     }
 
-    private static RangeRequest.SortOrder order(String name) throws Failure {
+    private static RangeRequest.SortOrder order(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "ASCEND" -> RangeRequest.SortOrder.ASCEND;
             case "DESCEND" -> RangeRequest.SortOrder.DESCEND;
             case "" -> RangeRequest.SortOrder.NONE;
-            default -> throw new Failure(Exit.BAD_FEATURE, "bad sort order " + name);
+            default -> throw new CommandException(ExitCode.BAD_FEATURE, "bad sort order " + name);
         };
     }
 
-    private static RangeRequest.SortTarget target(String name) throws Failure {
+    private static RangeRequest.SortTarget target(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "CREATE" -> RangeRequest.SortTarget.CREATE;
             case "KEY", "" -> RangeRequest.SortTarget.KEY;
             case "MODIFY" -> RangeRequest.SortTarget.MOD;
             case "VALUE" -> RangeRequest.SortTarget.VALUE;
             case "VERSION" -> RangeRequest.SortTarget.VERSION;
-            default -> throw new Failure(Exit.BAD_FEATURE, "bad sort target " + name);
+            default -> throw new CommandException(ExitCode.BAD_FEATURE, "bad sort target " + name);
         };
     }
 
     /// @param in where the value comes from if it is no argument
-    static PutRequest put(CommandLine<?> line, InputStream in) throws Failure, IOException {
+    static PutRequest put(CommandLine<?> line, InputStream in) throws CommandException, IOException {
         var flags = line.flags();
         var words = line.words();
         var needed = "put command needs 1 argument and input from stdin or 2 arguments.";
         if (words.isEmpty()) {
-            throw Failure.badArguments(needed);
+            throw CommandException.badArguments(needed);
         }
         var value = ByteString.EMPTY;
         if (flags.is("ignore-value")) {
             if (words.size() > 1) {
-                throw Failure.badArguments("put command needs only 1 argument when 'ignore-value' is set.");
+                throw CommandException.badArguments("put command needs only 1 argument when 'ignore-value' is set.");
             }
         } else if (words.size() > 1) {
             value = Session.bytes(words.get(1));
         } else {
             value = ByteString.readFrom(in);
             if (value.isEmpty()) {
-                throw Failure.badArguments(needed);
+                throw CommandException.badArguments(needed);
             }
         }
-        long lease =
-                Session.number(flags.text("lease"), Exit.BAD_ARGUMENTS, "bad lease ID (", "), expecting ID in Hex", 16);
+        long lease = Session.number(
+                flags.text("lease"), ExitCode.BAD_ARGUMENTS, "bad lease ID (", "), expecting ID in Hex", 16);
         return PutRequest.newBuilder()
                 .setKey(Session.bytes(words.getFirst()))
                 .setValue(value)
@@ -151,9 +152,10 @@ final class KeyRequests {
                 .build();
     }
 
-    static DeleteRangeRequest delete(CommandLine<?> line) throws Failure {
+    static DeleteRangeRequest delete(CommandLine<?> line) throws CommandException {
         if (line.words().isEmpty() || line.words().size() > 2) {
-            throw Failure.badArguments("del command needs one argument as key and an optional argument as range_end.");
+            throw CommandException.badArguments(
+                    "del command needs one argument as key and an optional argument as range_end.");
         }
         notBoth(line);
         var span = span(line);

@@ -9,16 +9,16 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Lease;
 import dev.cetera.client.LeaseListener;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.LeaseAnswers;
+import dev.cetera.ctl.print.LeasePrinter;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
-import dev.cetera.ctl.session.Messages;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
@@ -50,53 +50,55 @@ public final class LeaseCommands {
 
     private LeaseCommands() {}
 
-    private static void grant(Session session) throws Failure, IOException {
+    private static void grant(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "lease grant command needs TTL argument.");
-        long ttl = Session.number(session.word(0), Exit.BAD_ARGUMENTS, "bad TTL (", ")", 10);
+        long ttl = Session.number(session.word(0), ExitCode.BAD_ARGUMENTS, "bad TTL (", ")", 10);
         try {
             var request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-            session.print(LeaseAnswers.granted(session.order(LeaseGrpc.getLeaseGrantMethod(), request)));
-        } catch (Failure e) {
+            session.print(LeasePrinter.granted(session.order(LeaseGrpc.getLeaseGrantMethod(), request)));
+        } catch (CommandException e) {
             throw told("failed to grant lease (", e);
         }
     }
 
-    private static void revoke(Session session) throws Failure, IOException {
+    private static void revoke(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "lease revoke command needs 1 argument");
         long id = id(session.word(0));
         try {
             var request = LeaseRevokeRequest.newBuilder().setID(id).build();
-            session.print(LeaseAnswers.revoked(id, session.order(LeaseGrpc.getLeaseRevokeMethod(), request)));
-        } catch (Failure e) {
+            session.print(LeasePrinter.revoked(id, session.order(LeaseGrpc.getLeaseRevokeMethod(), request)));
+        } catch (CommandException e) {
             throw told("failed to revoke lease (", e);
         }
     }
 
     /// What a member refused is told with what was tried; that is how scripts know it.
-    private static Failure told(String before, Failure failure) {
-        return failure.exit() == Exit.ERROR ? new Failure(Exit.ERROR, before + failure.getMessage() + ")\n") : failure;
+    private static CommandException told(String before, CommandException failure) {
+        return failure.exit() == ExitCode.ERROR
+                ? new CommandException(ExitCode.ERROR, before + failure.getMessage() + ")\n")
+                : failure;
     }
 
-    private static void timeToLive(Session session) throws Failure, IOException {
+    private static void timeToLive(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "lease timetolive command needs lease ID as argument");
         boolean keys = session.flags().is("keys");
         var request = LeaseTimeToLiveRequest.newBuilder()
                 .setID(id(session.word(0)))
                 .setKeys(keys)
                 .build();
-        var answer =
-                session.call(LeaseGrpc.getLeaseTimeToLiveMethod(), request, Repeat.ALWAYS, null, Exit.BAD_CONNECTION);
-        session.print(LeaseAnswers.timeToLive(answer, keys ? LeaseAnswers.Keys.SHOWN : LeaseAnswers.Keys.HIDDEN));
+        var answer = session.call(
+                LeaseGrpc.getLeaseTimeToLiveMethod(), request, RetryPolicy.ALWAYS, null, ExitCode.BAD_CONNECTION);
+        session.print(LeasePrinter.timeToLive(answer, keys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
     }
 
-    private static void list(Session session) throws Failure, IOException {
+    private static void list(Session session) throws CommandException, IOException {
         var answer = session.call(
                 LeaseGrpc.getLeaseLeasesMethod(),
                 LeaseLeasesRequest.getDefaultInstance(),
-                Repeat.ALWAYS,
+                RetryPolicy.ALWAYS,
                 null,
-                Exit.BAD_CONNECTION);
-        session.print(LeaseAnswers.list(answer));
+                ExitCode.BAD_CONNECTION);
+        session.print(LeasePrinter.list(answer));
     }
 
     private static void keepAlive(Session session) throws Exception {
@@ -105,29 +107,29 @@ public final class LeaseCommands {
         var leases = session.client().lease();
         if (session.flags().is("once")) {
             try {
-                session.print(LeaseAnswers.kept(message(leases.keepAliveOnce(id))));
+                session.print(LeasePrinter.kept(message(leases.keepAliveOnce(id))));
             } catch (EtcdException e) {
-                throw new Failure(Exit.BAD_CONNECTION, RpcException.told(e));
+                throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.told(e));
             }
             return;
         }
-        var news = new LinkedBlockingQueue<News>();
+        var news = new LinkedBlockingQueue<KeepAliveEvent>();
         var kept = leases.keepAlive(id, new LeaseListener() {
             @Override
             public void onRenewed(Lease.KeepAliveResponse renewal) {
                 news.add(() -> {
-                    session.print(LeaseAnswers.kept(message(renewal)));
-                    return Goes.ON;
+                    session.print(LeasePrinter.kept(message(renewal)));
+                    return KeepAliveMode.ON;
                 });
             }
 
             @Override
             public void onLost(EtcdException why) {
-                news.add(() -> Goes.NO_FURTHER);
+                news.add(() -> KeepAliveMode.NO_FURTHER);
             }
         });
         session.atEnd(kept::close);
-        while (news.take().run() == Goes.ON) {
+        while (news.take().run() == KeepAliveMode.ON) {
             // one renewal after the other
         }
         if (session.format() == Format.SIMPLE) {
@@ -135,24 +137,24 @@ public final class LeaseCommands {
         }
     }
 
-    private enum Goes {
+    private enum KeepAliveMode {
         ON,
         NO_FURTHER
     }
 
-    private interface News {
-        Goes run() throws Failure;
+    private interface KeepAliveEvent {
+        KeepAliveMode run() throws CommandException;
     }
 
     private static LeaseKeepAliveResponse message(Lease.KeepAliveResponse renewal) {
         return LeaseKeepAliveResponse.newBuilder()
-                .setHeader(Messages.header(renewal.header()))
+                .setHeader(ProtoMessages.header(renewal.header()))
                 .setID(renewal.id())
                 .setTTL(renewal.ttl())
                 .build();
     }
 
-    private static long id(String text) throws Failure {
-        return Session.number(text, Exit.BAD_ARGUMENTS, "bad lease ID arg (", "), expecting ID in Hex", 16);
+    private static long id(String text) throws CommandException {
+        return Session.number(text, ExitCode.BAD_ARGUMENTS, "bad lease ID arg (", "), expecting ID in Hex", 16);
     }
 }

@@ -13,8 +13,8 @@ import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ public final class MirrorCommand {
         this.newPrefix = newPrefix;
     }
 
-    private static void run(Session session) throws Failure, IOException {
+    private static void run(Session session) throws CommandException, IOException {
         var flags = session.flags();
         session.needs(session.words().size() == 1, "make-mirror takes one destination argument.");
         session.needs(
@@ -75,11 +75,11 @@ public final class MirrorCommand {
         try {
             mirror.copy(Mirror.of(source, KeyRange.prefix(prefix)));
         } catch (EtcdException e) {
-            throw new Failure(Exit.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
         }
     }
 
-    private static Target destination(Session session) throws Failure, IOException {
+    private static Target destination(Session session) throws CommandException, IOException {
         var flags = session.flags();
         var certificate = file(flags, "dest-cert");
         var key = file(flags, "dest-key");
@@ -94,7 +94,7 @@ public final class MirrorCommand {
                         certificate,
                         key,
                         null,
-                        encrypted ? Target.Wanted.UNLESS_HTTP : Target.Wanted.FOR_HTTPS,
+                        encrypted ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
                         Target.Checks.ALL));
     }
 

@@ -3,15 +3,15 @@ package dev.cetera.ctl.command.kv;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.client.transport.Repeat;
+import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.UsageException;
-import dev.cetera.ctl.print.KeyAnswers;
+import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.print.RawText;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -46,22 +46,22 @@ public final class TxnCommand {
     }
 
     private interface Line {
-        void read(String line) throws Failure, IOException;
+        void read(String line) throws CommandException, IOException;
     }
 
-    private static void run(Session session) throws Failure, IOException {
+    private static void run(Session session) throws CommandException, IOException {
         session.needs(session.words().isEmpty(), "txn command does not accept argument.");
         var _ = session.rpc();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         var txn = TxnRequest.newBuilder();
         prompt(session, "compares:");
-        block(in, line -> txn.addCompare(Compares.parse(line)));
+        block(in, line -> txn.addCompare(CompareParser.parse(line)));
         prompt(session, "success requests (get, put, del):");
         block(in, line -> txn.addSuccess(request(line)));
         prompt(session, "failure requests (get, put, del):");
         block(in, line -> txn.addFailure(request(line)));
-        var answer = session.call(KVGrpc.getTxnMethod(), txn.build(), Repeat.IF_NOT_SENT, null, Exit.ERROR);
-        session.print(KeyAnswers.txn(answer));
+        var answer = session.call(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.IF_NOT_SENT, null, ExitCode.ERROR);
+        session.print(KeyPrinter.txn(answer));
     }
 
     private static void prompt(Session session, String text) {
@@ -71,11 +71,11 @@ public final class TxnCommand {
         }
     }
 
-    private static void block(BufferedReader in, Line each) throws Failure, IOException {
+    private static void block(BufferedReader in, Line each) throws CommandException, IOException {
         while (true) {
             var typed = in.readLine();
             if (typed == null) {
-                throw new Failure(Exit.INVALID_INPUT, "EOF");
+                throw new CommandException(ExitCode.INVALID_INPUT, "EOF");
             }
             var line = RawText.ofLatin1(typed);
             if (line.isBlank()) {
@@ -85,23 +85,23 @@ public final class TxnCommand {
         }
     }
 
-    static RequestOp request(String line) throws Failure, IOException {
-        var words = Words.of(line);
+    static RequestOp request(String line) throws CommandException, IOException {
+        var words = LineSplitter.of(line);
         if (words.size() < 2) {
-            throw new Failure(Exit.INVALID_INPUT, "invalid txn compare request: " + line);
+            throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn compare request: " + line);
         }
         CommandLine<Session> read;
         try {
             read = CommandLine.read(REQUESTS, words);
         } catch (UsageException | CommandLine.NoSuchCommandException e) {
-            throw new Failure(Exit.INVALID_INPUT, "invalid txn request: " + line);
+            throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
         }
         var op = RequestOp.newBuilder();
         switch (read.command().name()) {
             case "get" -> op.setRequestRange(KeyRequests.get(read));
             case "put" -> op.setRequestPut(KeyRequests.put(read, InputStream.nullInputStream()));
             case "del" -> op.setRequestDeleteRange(KeyRequests.delete(read));
-            default -> throw new Failure(Exit.INVALID_INPUT, "invalid txn request: " + line);
+            default -> throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
         }
         return op.build();
     }

@@ -10,13 +10,13 @@ import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.UsageException;
 import dev.cetera.ctl.print.GoText;
-import dev.cetera.ctl.print.KeyAnswers;
+import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.print.RawText;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Exec;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
-import dev.cetera.ctl.session.Messages;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -39,25 +39,25 @@ public final class WatchCommand {
 
     private WatchCommand() {}
 
-    private static void run(Session session) throws Failure, IOException, InterruptedException {
+    private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var environment = session.terminal().environment();
-        var preset = WatchWords.preset(environment);
+        var preset = WatchArguments.preset(environment);
         if (session.flags().is("interactive")) {
             interactive(session, preset);
             return;
         }
-        var words = WatchWords.of(session.line(), session.arguments(), environment);
+        var words = WatchArguments.of(session.line(), session.arguments(), environment);
         follow(session, session.client(), words);
-        throw new Failure(Exit.INTERRUPTED, "watch is canceled by the server");
+        throw new CommandException(ExitCode.INTERRUPTED, "watch is canceled by the server");
     }
 
     /// Until the input ends, which is a failure.
-    private static void interactive(Session session, List<String> preset) throws Failure, IOException {
+    private static void interactive(Session session, List<String> preset) throws CommandException, IOException {
         var client = session.client();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         for (var typed = in.readLine(); typed != null; typed = in.readLine()) {
             var line = RawText.ofLatin1(typed);
-            var words = Words.of(line);
+            var words = LineSplitter.of(line);
             if ((words.size() < 2 && preset.isEmpty()) || words.isEmpty()) {
                 session.complain("Invalid command " + line + " (command type or key is not provided)");
             } else if (!words.getFirst().equals("watch")) {
@@ -66,21 +66,21 @@ public final class WatchCommand {
                 begin(session, client, words.subList(1, words.size()));
             }
         }
-        throw new Failure(Exit.INVALID_INPUT, "Error reading watch request line: EOF");
+        throw new CommandException(ExitCode.INVALID_INPUT, "Error reading watch request line: EOF");
     }
 
-    private static void begin(Session session, Client client, List<String> words) throws Failure {
-        WatchWords watch;
+    private static void begin(Session session, Client client, List<String> words) throws CommandException {
+        WatchArguments watch;
         try {
-            watch = WatchWords.of(
+            watch = WatchArguments.of(
                     CommandLine.flags(WATCH, words), words, session.terminal().environment());
         } catch (UsageException e) {
-            throw Failure.badArguments(String.valueOf(e.getMessage()));
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
         var _ = Thread.ofVirtual().name("watch").start(() -> {
             try {
                 follow(session, client, watch);
-            } catch (Failure e) {
+            } catch (CommandException e) {
                 if (!e.isTold()) {
                     session.complain("Error: " + e.getMessage());
                 }
@@ -93,12 +93,13 @@ public final class WatchCommand {
     }
 
     /// Prints what happens until the watch ends by itself.
-    private static void follow(Session session, Client client, WatchWords words) throws Failure, InterruptedException {
+    private static void follow(Session session, Client client, WatchArguments words)
+            throws CommandException, InterruptedException {
         try (var batches = client.watch().open(words.keys(), words.option())) {
             while (batches.hasNext()) {
                 var batch = batches.next();
                 if (!batch.isProgress()) {
-                    show(session, Messages.watch(batch), words.exec());
+                    show(session, ProtoMessages.watch(batch), words.exec());
                 }
             }
         } catch (ClosedException e) {
@@ -108,15 +109,15 @@ public final class WatchCommand {
             session.complain("watch was canceled (" + RpcException.told(e) + ")");
             var end = WatchResponse.newBuilder().setCanceled(true);
             if (e instanceof CompactedException compacted) {
-                end.setHeader(Messages.header(compacted.header())).setCompactRevision(compacted.compactRevision());
+                end.setHeader(ProtoMessages.header(compacted.header())).setCompactRevision(compacted.compactRevision());
             }
-            session.print(KeyAnswers.watch(end.build()));
+            session.print(KeyPrinter.watch(end.build()));
         }
     }
 
     private static void show(Session session, WatchResponse answer, List<String> exec)
-            throws Failure, InterruptedException {
-        session.print(KeyAnswers.watch(answer));
+            throws CommandException, InterruptedException {
+        session.print(KeyPrinter.watch(answer));
         if (exec.isEmpty()) {
             return;
         }
@@ -136,7 +137,7 @@ public final class WatchCommand {
             if (!failure.isEmpty()) {
                 var quoted = exec.stream().map(GoText::quoted).collect(Collectors.joining(" ", "[", "]"));
                 session.complain("command " + quoted + " error (" + failure + ")");
-                throw Failure.told(Exit.ERROR);
+                throw CommandException.told(ExitCode.ERROR);
             }
         }
     }

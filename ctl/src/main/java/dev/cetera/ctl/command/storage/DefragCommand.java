@@ -6,8 +6,8 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockedException;
@@ -31,7 +31,7 @@ public final class DefragCommand {
 
     private DefragCommand() {}
 
-    private static void run(Session session) throws Failure, IOException, InterruptedException {
+    private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var directory = session.flags().text("data-dir");
         if (directory.isEmpty()) {
             members(session);
@@ -41,11 +41,11 @@ public final class DefragCommand {
             offline(session, database(directory));
         } catch (IOException e) {
             session.complain("Failed to defragment etcd data[" + directory + "] (" + e.getMessage() + ")");
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
     }
 
-    private static void members(Session session) throws Failure, IOException {
+    private static void members(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
         var failed = false;
         for (var endpoint : session.target().endpoints()) {
@@ -62,7 +62,7 @@ public final class DefragCommand {
             }
         }
         if (failed) {
-            throw Failure.told(Exit.ERROR);
+            throw CommandException.told(ExitCode.ERROR);
         }
     }
 

@@ -2,11 +2,11 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.migrate.LegacyTree;
 import dev.cetera.ctl.migrate.Migration;
+import dev.cetera.ctl.migrate.V2StoreLoader;
 import dev.cetera.ctl.print.GoText;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.v2.V2Node;
@@ -29,7 +29,7 @@ public final class MigrateCommand {
 
     private MigrateCommand() {}
 
-    private static void run(Session session) throws Failure, InterruptedException {
+    private static void run(Session session) throws CommandException, InterruptedException {
         var flags = session.flags();
         var transformer = flags.text("transformer");
         if (transformer.isEmpty()) {
@@ -50,26 +50,26 @@ public final class MigrateCommand {
             }
             write(session, snap, wal, transformer);
         } catch (IOException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
         session.say("finished transforming keys");
     }
 
-    private static LegacyTree tree(Path snap, Path wal) throws IOException {
+    private static V2StoreLoader tree(Path snap, Path wal) throws IOException {
         var now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-        return LegacyTree.read(Disk.real(), snap, wal, now);
+        return V2StoreLoader.read(Disk.real(), snap, wal, now);
     }
 
     private static void write(Session session, Path snap, Path wal, String transformer)
-            throws Failure, IOException, InterruptedException {
+            throws CommandException, IOException, InterruptedException {
         var database = snap.resolve("db");
         var hint = "waiting for etcd to close and release its lock on " + GoText.quoted(database.toString());
         try (var backend = DefragCommand.unlocked(session, database, hint)) {
             // Only now is the log complete: a member may have written to it for as long as it had the database.
             var tree = tree(snap, wal);
             if (tree.lastV3Index() > backend.consistentIndex()) {
-                throw new Failure(
-                        Exit.ERROR,
+                throw new CommandException(
+                        ExitCode.ERROR,
                         "the log has v3 requests that are not in the database yet; start the member once, and stop"
                                 + " it in peace");
             }

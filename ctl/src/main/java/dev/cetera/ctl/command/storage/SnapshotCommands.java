@@ -11,16 +11,16 @@ import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.ProgressBar;
-import dev.cetera.ctl.print.SnapshotAnswers;
+import dev.cetera.ctl.print.SnapshotPrinter;
 import dev.cetera.ctl.rpc.RpcException;
-import dev.cetera.ctl.session.Exit;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.Restore;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
 import dev.cetera.disk.Disk;
-import dev.cetera.disk.Reason;
+import dev.cetera.disk.IoErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -80,36 +80,37 @@ public final class SnapshotCommands {
 
     private SnapshotCommands() {}
 
-    private static void save(Session session) throws Failure, IOException {
+    private static void save(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "snapshot save expects one argument");
         var path = Path.of(session.word(0));
         var part = Path.of(session.word(0) + ".part");
         try {
             Files.write(part, new byte[0]);
         } catch (IOException e) {
-            throw Failure.badArguments("could not open " + part + " (" + reason(e, "open") + ")");
+            throw CommandException.badArguments("could not open " + part + " (" + reason(e, "open") + ")");
         }
         try {
             receive(session, part);
-        } catch (EtcdException | IOException | Failure e) {
+        } catch (EtcdException | IOException | CommandException e) {
             Files.deleteIfExists(part);
             throw switch (e) {
-                case Failure failure -> failure;
-                case EtcdException failure -> new Failure(Exit.INTERRUPTED, RpcException.told(failure));
-                default -> new Failure(Exit.INTERRUPTED, Reason.of((IOException) e));
+                case CommandException failure -> failure;
+                case EtcdException failure -> new CommandException(ExitCode.INTERRUPTED, RpcException.told(failure));
+                default -> new CommandException(ExitCode.INTERRUPTED, IoErrors.of((IOException) e));
             };
         }
         try {
             Files.move(part, path, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new Failure(Exit.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
+            throw new CommandException(
+                    ExitCode.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
         }
         session.say("Snapshot saved at " + session.word(0));
     }
 
     /// However long a snapshot takes, it has no limit but one that was meant for it: the variable of the
     /// environment is for short commands.
-    private static Maintenance maintenance(Session session) throws Failure, IOException {
+    private static Maintenance maintenance(Session session) throws CommandException, IOException {
         var maintenance = session.connected().maintenance();
         var limit = session.timeout();
         return session.flags().isGiven("command-timeout") && limit.isPositive()
@@ -117,14 +118,14 @@ public final class SnapshotCommands {
                 : maintenance;
     }
 
-    private static void receive(Session session, Path part) throws Failure, IOException {
+    private static void receive(Session session, Path part) throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot();
                 var out = FileChannel.open(part, StandardOpenOption.WRITE)) {
             var chunk = new byte[CHUNK_BYTES];
             int read = snapshot.read(chunk);
             session.log("clientv3: opened snapshot stream; downloading");
             try (var progress = session.progress(
-                    ProgressBar.Appears.WHEN_IT_TAKES_LONG,
+                    ProgressBar.Visibility.WHEN_IT_TAKES_LONG,
                     Math.max(1, read + snapshot.remaining()),
                     GoNumbers::size)) {
                 for (; read >= 0; read = snapshot.read(chunk)) {
@@ -136,56 +137,58 @@ public final class SnapshotCommands {
             }
             session.log("clientv3: completed snapshot read; closing");
             if (!SnapshotFile.hasHash(out.size())) {
-                throw new Failure(Exit.INTERRUPTED, "sha256 checksum not found [bytes: " + out.size() + "]");
+                throw new CommandException(
+                        ExitCode.INTERRUPTED, "sha256 checksum not found [bytes: " + out.size() + "]");
             }
             out.force(true);
         }
     }
 
-    private static void status(Session session) throws Failure {
+    private static void status(Session session) throws CommandException {
         session.needs(session.words().size() == 1, "snapshot status requires exactly one argument");
         var _ = session.format();
         var path = Path.of(session.word(0));
         if (!Files.exists(path)) {
-            throw new Failure(Exit.ERROR, "stat " + path + ": no such file or directory");
+            throw new CommandException(ExitCode.ERROR, "stat " + path + ": no such file or directory");
         }
         try {
             var status = SnapshotStatus.of(Disk.real(), path);
             session.print(
-                    SnapshotAnswers.status(status.hash(), status.revision(), status.totalKeys(), status.totalSize()));
+                    SnapshotPrinter.status(status.hash(), status.revision(), status.totalKeys(), status.totalSize()));
         } catch (IOException e) {
-            throw new Failure(Exit.ERROR, e.getMessage());
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 
-    private static void restore(Session session) throws Failure, IOException {
+    private static void restore(Session session) throws CommandException, IOException {
         var flags = session.flags();
         session.needs(session.words().size() == 1, "snapshot restore requires exactly one argument");
         var name = flags.text("name");
-        var founding = founding(session, name);
-        var member = founding.members().stream()
+        var resolved = founding(session, name);
+        var member = resolved.members().stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .map(Member::id)
-                .orElseThrow(() -> Failure.badArguments(
+                .orElseThrow(() -> CommandException.badArguments(
                         "couldn't find local name " + GoText.quoted(name) + " in the initial cluster configuration"));
         var base = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
         var wal = flags.text("wal-dir").isEmpty()
                 ? base.resolve("member").resolve("wal")
                 : Path.of(flags.text("wal-dir"));
         if (Files.exists(base)) {
-            throw new Failure(Exit.INVALID_INPUT, "data-dir " + GoText.quoted(base.toString()) + " exists");
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, "data-dir " + GoText.quoted(base.toString()) + " exists");
         }
         var snap = base.resolve("member").resolve("snap");
         copy(session, Path.of(session.word(0)), snap);
-        new Restore(Disk.real(), snap, wal, founding, member).run();
-        for (var each : founding.members()) {
+        new Restore(Disk.real(), snap, wal, resolved, member).run();
+        for (var each : resolved.members()) {
             session.log("etcdserver/membership: added member " + Long.toHexString(each.id()) + " ["
-                    + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(founding.clusterId()));
+                    + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(resolved.clusterId()));
         }
     }
 
-    private static InitialCluster.Founding founding(Session session, String name) throws Failure {
+    private static InitialCluster.Resolved founding(Session session, String name) throws CommandException {
         var flags = session.flags();
         try {
             var cluster = InitialCluster.parse(flags.text("initial-cluster"));
@@ -196,30 +199,30 @@ public final class SnapshotCommands {
             return cluster.found(flags.text("initial-cluster-token"));
         } catch (BadClusterException e) {
             // Members say it so when they start; here nothing else is being set up.
-            throw Failure.badArguments(
+            throw CommandException.badArguments(
                     String.valueOf(e.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
         }
     }
 
-    private static void copy(Session session, Path from, Path snap) throws Failure, IOException {
+    private static void copy(Session session, Path from, Path snap) throws CommandException, IOException {
         if (!Files.exists(from)) {
-            throw new Failure(Exit.INVALID_INPUT, "open " + from + ": no such file or directory");
+            throw new CommandException(ExitCode.INVALID_INPUT, "open " + from + ": no such file or directory");
         }
         Files.createDirectories(snap, SnapshotFile.PRIVATE);
         var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try (var progress = session.progress(
-                ProgressBar.Appears.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoNumbers::size)) {
+                ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoNumbers::size)) {
             SnapshotFile.copy(from, snap.resolve("db"), checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {
-            throw Failure.badArguments(String.valueOf(e.getMessage()));
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
         } catch (SnapshotFile.WrongHashException e) {
-            throw new Failure(Exit.INVALID_INPUT, e.getMessage());
+            throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
         }
     }
 
     private static String reason(IOException e, String call) {
         return e instanceof java.nio.file.NoSuchFileException missing
                 ? call + " " + missing.getFile() + ": no such file or directory"
-                : Reason.of(e);
+                : IoErrors.of(e);
     }
 }

@@ -4,19 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.api.etcdserverpb.Compare;
-import dev.cetera.ctl.session.Failure;
+import dev.cetera.ctl.session.CommandException;
 import org.junit.jupiter.api.Test;
 
 class TypedLinesTest {
     @Test
-    void wordsInQuotesMayHaveBlanks() throws Failure {
-        assertThat(Words.of("put \"a b\\n\" 'c d' --prev-kv")).containsExactly("put", "a b\n", "c d", "--prev-kv");
+    void wordsInQuotesMayHaveBlanks() throws CommandException {
+        assertThat(LineSplitter.of("put \"a b\\n\" 'c d' --prev-kv"))
+                .containsExactly("put", "a b\n", "c d", "--prev-kv");
     }
 
     @Test
-    void aWordInQuotesMayBeLong() throws Failure {
+    void aWordInQuotesMayBeLong() throws CommandException {
         var value = "a".repeat(1_000_000);
-        assertThat(Words.of("put k \"" + value + "\\n\"")).containsExactly("put", "k", value + "\n");
+        assertThat(LineSplitter.of("put k \"" + value + "\\n\"")).containsExactly("put", "k", value + "\n");
     }
 
     @Test
@@ -27,8 +28,8 @@ class TypedLinesTest {
     }
 
     @Test
-    void aConditionNamesItsTargetKeyAndValue() throws Failure {
-        var compare = Compares.parse("mod(\"k 1\") > \"7\"");
+    void aConditionNamesItsTargetKeyAndValue() throws CommandException {
+        var compare = CompareParser.parse("mod(\"k 1\") > \"7\"");
 
         assertThat(compare.getKey().toStringUtf8()).isEqualTo("k 1");
         assertThat(compare.getTarget()).isEqualTo(Compare.CompareTarget.MOD);
@@ -38,11 +39,11 @@ class TypedLinesTest {
 
     @Test
     void aBadConditionIsToldInEtcdctlsWords() {
-        assertThatThrownBy(() -> Compares.parse("mod(k1) = \"0\""))
+        assertThatThrownBy(() -> CompareParser.parse("mod(k1) = \"0\""))
                 .hasMessage("malformed comparison: mod(k1) = \"0\"; got mod(\"\")  \"\"");
-        assertThatThrownBy(() -> Compares.parse("foo(\"k1\") = \"0\""))
+        assertThatThrownBy(() -> CompareParser.parse("foo(\"k1\") = \"0\""))
                 .hasMessage("malformed comparison: foo(\"k1\") = \"0\" (unknown target foo)");
-        assertThatThrownBy(() -> Compares.parse("mod(\"k1\") = \"x\""))
+        assertThatThrownBy(() -> CompareParser.parse("mod(\"k1\") = \"x\""))
                 .hasMessage("invalid txn compare request: mod(\"k1\") = \"x\"");
     }
 

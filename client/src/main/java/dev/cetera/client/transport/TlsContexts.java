@@ -1,0 +1,306 @@
+package dev.cetera.client.transport;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.KeyStore;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.SignatureException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/// Contexts of TLS from files that may change: each handshake looks whether they have, and if the new content
+/// can't be used goes on with the old one.
+public final class TlsContexts {
+    private static final System.Logger LOG = System.getLogger("dev.cetera.client");
+    private static final byte[] PROBE = "whose key is it".getBytes(StandardCharsets.US_ASCII);
+
+    private TlsContexts() {}
+
+    /// A context whose files are read again when they change.
+    ///
+    /// @param authorities null for those that Java trusts
+    /// @param certificate null for none, together with its key
+    /// @throws IllegalArgumentException if the files can't be used
+    public static SSLContext context(
+            @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key, Checks checks) {
+        try {
+            var context = SSLContext.getInstance("TLS");
+            KeyManager[] keys = certificate == null || key == null
+                    ? null
+                    : new KeyManager[] {
+                        new ClientKeyManager(new ReloadingValue<>(
+                                List.of(certificate, key), () -> identity(Pem.certificates(certificate), Pem.key(key))))
+                    };
+            var files = authorities == null ? List.<Path>of() : List.of(authorities);
+            var trust = new ServerTrustManager(
+                    checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)));
+            context.init(keys, new TrustManager[] {trust}, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalArgumentException("cannot initialize TLS: " + e.getMessage(), e);
+        }
+    }
+
+    /// What is asked of a member's certificate.
+    public enum Checks {
+        ALL,
+        NONE
+    }
+
+    /// @param authorities null for those that Java trusts
+    private static X509ExtendedTrustManager trusting(@Nullable Path authorities)
+            throws IOException, GeneralSecurityException {
+        @Nullable KeyStore store = null;
+        if (authorities != null) {
+            store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            int number = 0;
+            for (var certificate : Pem.certificates(authorities)) {
+                store.setCertificateEntry("ca-" + number++, certificate);
+            }
+        }
+        var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(store);
+        for (var manager : factory.getTrustManagers()) {
+            if (manager instanceof X509ExtendedTrustManager found) {
+                return found;
+            }
+        }
+        throw new GeneralSecurityException("no X.509 trust manager available");
+    }
+
+    private record Identity(X509Certificate[] chain, PrivateKey key) {}
+
+    /// A key that belongs to another certificate would only show in handshakes that fail, without a reason.
+    private static Identity identity(List<X509Certificate> chain, PrivateKey key) throws GeneralSecurityException {
+        var signature = Signature.getInstance(
+                switch (key.getAlgorithm()) {
+                    case "RSA" -> "SHA256withRSA";
+                    case "EC" -> "SHA256withECDSA";
+                    default -> key.getAlgorithm();
+                });
+        signature.initSign(key);
+        signature.update(PROBE);
+        var signed = signature.sign();
+        boolean matches;
+        try {
+            signature.initVerify(chain.get(0).getPublicKey());
+            signature.update(PROBE);
+            matches = signature.verify(signed);
+        } catch (InvalidKeyException | SignatureException e) {
+            matches = false; // not even of the same kind
+        }
+        if (!matches) {
+            throw new InvalidKeyException("private key does not match public key");
+        }
+        return new Identity(chain.toArray(new X509Certificate[0]), key);
+    }
+
+    private interface Loader<T> {
+        T load() throws IOException, GeneralSecurityException;
+    }
+
+    /// A value loaded from files and reloaded when they change; the last valid value is kept. Guarded by its lock.
+    private static final class ReloadingValue<T> {
+        private final List<Path> files;
+        private final Loader<T> loader;
+        private final ReentrantLock lock = new ReentrantLock();
+        private List<FileTime> times;
+        private T current;
+
+        ReloadingValue(List<Path> files, Loader<T> loader) {
+            this.files = files;
+            this.loader = loader;
+            try {
+                this.times = times();
+                this.current = loader.load();
+            } catch (IOException | GeneralSecurityException | RuntimeException e) {
+                throw new IllegalArgumentException("cannot load TLS files " + files + ": " + e.getMessage(), e);
+            }
+        }
+
+        T get() {
+            lock.lock();
+            try {
+                var now = times();
+                if (!now.equals(times)) {
+                    current = loader.load();
+                    times = now;
+                }
+            } catch (IOException | GeneralSecurityException | RuntimeException e) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "cannot reload TLS files " + files + ": " + e + "; keeping the previous certificates");
+            } finally {
+                lock.unlock();
+            }
+            return current;
+        }
+
+        private List<FileTime> times() throws IOException {
+            var all = new java.util.ArrayList<FileTime>();
+            for (var file : files) {
+                all.add(Files.getLastModifiedTime(file));
+            }
+            return all;
+        }
+    }
+
+    /// Presents the client's only certificate, whichever issuers the server accepts.
+    private static final class ClientKeyManager extends X509ExtendedKeyManager {
+        private static final String ALIAS = "client";
+        private final ReloadingValue<Identity> identity;
+
+        ClientKeyManager(ReloadingValue<Identity> identity) {
+            this.identity = identity;
+        }
+
+        @Override
+        public String[] getClientAliases(String type, Principal @Nullable [] issuers) {
+            return new String[] {ALIAS};
+        }
+
+        @Override
+        public String chooseClientAlias(String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
+            return ALIAS;
+        }
+
+        @Override
+        public String chooseEngineClientAlias(
+                String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
+            return ALIAS;
+        }
+
+        @Override
+        public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
+            return null;
+        }
+
+        @Override
+        public @Nullable String chooseServerAlias(
+                String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
+            return null;
+        }
+
+        @Override
+        public X509Certificate[] getCertificateChain(String alias) {
+            return identity.get().chain();
+        }
+
+        @Override
+        public PrivateKey getPrivateKey(String alias) {
+            return identity.get().key();
+        }
+    }
+
+    /// Verifies server certificates against the CAs; accepts any certificate if there is no trust source.
+    private static final class ServerTrustManager extends X509ExtendedTrustManager {
+        /// The kind of name in a certificate that stands for a host.
+        private static final int DNS_NAME = 2;
+        /// Where a key's usages tell whether it is for signatures.
+        private static final int DIGITAL_SIGNATURE = 0;
+
+        private final @Nullable ReloadingValue<X509ExtendedTrustManager> authorities;
+
+        ServerTrustManager(@Nullable ReloadingValue<X509ExtendedTrustManager> authorities) {
+            this.authorities = authorities;
+        }
+
+        /// A host's name with an underscore, such as Docker Compose gives, is looked for here: Java refuses it
+        /// before it looks into the certificate.
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+                throws CertificateException {
+            if (authorities == null) {
+                return;
+            }
+            var peer = engine.getPeerHost();
+            if (peer == null || peer.indexOf('_') < 0) {
+                authorities.get().checkServerTrusted(chain, exchange(chain[0], type), engine);
+                return;
+            }
+            authorities.get().checkServerTrusted(chain, exchange(chain[0], type));
+            int port = peer.indexOf(':'); // gRPC takes it for a part of such a name
+            var host = port < 0 ? peer : peer.substring(0, port);
+            if (!isFor(host, chain[0])) {
+                throw new CertificateException("server certificate is not valid for host " + host);
+            }
+        }
+
+        /// The exchange of keys that Java is to judge a certificate for. Those of today need a key for signatures.
+        /// But etcd doesn't look at that, and widespread recipes make keys for encipherment alone, as RSA's
+        /// exchange needs them.
+        private static String exchange(X509Certificate certificate, String type) {
+            var usage = certificate.getKeyUsage();
+            return usage == null || usage[DIGITAL_SIGNATURE] ? type : "RSA";
+        }
+
+        /// Whether a certificate names the host; a `*` in it stands for the first label.
+        private static boolean isFor(String host, X509Certificate certificate) throws CertificateException {
+            var names = certificate.getSubjectAlternativeNames();
+            var wildcard = host.replaceFirst("^[^.]*", "*");
+            return names != null
+                    && names.stream()
+                            .filter(name -> name.get(0).equals(DNS_NAME))
+                            .map(name -> String.valueOf(name.get(1)))
+                            .anyMatch(name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(wildcard));
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+                throws CertificateException {
+            if (authorities != null) {
+                authorities.get().checkServerTrusted(chain, exchange(chain[0], type), socket);
+            }
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+            if (authorities != null) {
+                authorities.get().checkServerTrusted(chain, exchange(chain[0], type));
+            }
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+                throws CertificateException {
+            throw new CertificateException("cannot verify client certificates on the client side");
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+                throws CertificateException {
+            throw new CertificateException("cannot verify client certificates on the client side");
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+            throw new CertificateException("cannot verify client certificates on the client side");
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return authorities == null
+                    ? new X509Certificate[0]
+                    : authorities.get().getAcceptedIssuers();
+        }
+    }
+}

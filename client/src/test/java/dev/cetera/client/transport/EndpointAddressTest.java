@@ -1,0 +1,37 @@
+package dev.cetera.client.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+/// Endpoints as users write them.
+class EndpointAddressTest {
+    @Test
+    void everySchemeIsUnderstood() {
+        assertThat(EndpointAddress.parse("a:1")).isEqualTo(new EndpointAddress("a:1", false, "a", 1));
+        assertThat(EndpointAddress.parse("a").port()).isEqualTo(2379);
+        assertThat(EndpointAddress.parse("http://a:1/").host()).isEqualTo("a");
+        assertThat(EndpointAddress.parse("HTTPS://a:1").secure()).isTrue();
+        assertThat(EndpointAddress.parse("unix:///tmp/x").host()).isEqualTo("/tmp/x");
+        assertThat(EndpointAddress.parse("unixs://localhost:7").secure()).isTrue();
+        assertThat(EndpointAddress.parse("http://[::1]:2379").host()).isEqualTo("::1");
+        assertThat(EndpointAddress.parse("http://[::1]:2379").authority()).isEqualTo("[::1]:2379");
+    }
+
+    @Test
+    void onlyHttpAsksForCleartext() {
+        assertThat(EndpointAddress.parse("http://a:1").cleartext()).isTrue();
+        assertThat(EndpointAddress.parse(" HTTP://a").cleartext()).isTrue();
+        for (var text : new String[] {"a:1", "https://a:1", "unix:///tmp/x", "unixs:///tmp/x"}) {
+            assertThat(EndpointAddress.parse(text).cleartext()).as(text).isFalse();
+        }
+    }
+
+    @Test
+    void nonsenseIsNamed() {
+        for (var text : new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", ""}) {
+            assertThatThrownBy(() -> EndpointAddress.parse(text)).hasMessageContaining("\"" + text + "\"");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package dev.cetera.ctl.print;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// A command's result in each form that it has. Immutable.
+///
+/// @param fields null if there is no such form, as for the others that may be null
+public record Printable(
+        Lines simple,
+        @Nullable Lines fields,
+        @Nullable Table table,
+        Supplier<String> json,
+        @Nullable Supplier<ByteString> protobuf) {
+    /// Writes a result in one form.
+    public interface Lines {
+        void to(Output out);
+    }
+
+    /// An answer's form that does not exist was asked for.
+    public static final class UnsupportedFormatException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UnsupportedFormatException(Format format) {
+            super(format.flag() + " not supported as output format");
+        }
+    }
+
+    /// What a member answered.
+    public static Printable of(Message message, Lines simple) {
+        return new Printable(simple, null, null, () -> GoJson.of(message), message::toByteString);
+    }
+
+    /// What a member answered with nothing but a header.
+    public static Printable headed(Message message, ResponseHeader header, String simple) {
+        return of(message, out -> out.line(simple)).withFields(out -> header(out, header));
+    }
+
+    public Printable withFields(Lines how) {
+        return new Printable(simple, how, table, json, protobuf);
+    }
+
+    public Printable withTable(Table drawn) {
+        return new Printable(simple, fields, drawn, json, protobuf);
+    }
+
+    public Printable withJson(Supplier<String> text) {
+        return new Printable(simple, fields, table, text, protobuf);
+    }
+
+    public Printable withProtobuf(@Nullable Supplier<ByteString> bytes) {
+        return new Printable(simple, fields, table, json, bytes);
+    }
+
+    /// Writes it in one form.
+    ///
+    /// @throws UnsupportedFormatException if it has no such form; nothing is written then
+    public void print(Format format, Output out) throws UnsupportedFormatException {
+        switch (format) {
+            case SIMPLE -> simple.to(out);
+            case JSON -> out.line(json.get());
+            case FIELDS -> {
+                if (fields == null) {
+                    throw new UnsupportedFormatException(format);
+                }
+                fields.to(out);
+            }
+            case TABLE -> {
+                if (table == null) {
+                    throw new UnsupportedFormatException(format);
+                }
+                out.text(table.drawn());
+            }
+            case PROTOBUF -> {
+                if (protobuf == null) {
+                    throw new UnsupportedFormatException(format);
+                }
+                out.raw(protobuf.get());
+            }
+        }
+        out.flush();
+    }
+
+    static void header(Output out, ResponseHeader header) {
+        out.field("ClusterID", Long.toUnsignedString(header.getClusterId()));
+        out.field("MemberID", Long.toUnsignedString(header.getMemberId()));
+        out.field("Revision", header.getRevision());
+        out.field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
+    }
+}

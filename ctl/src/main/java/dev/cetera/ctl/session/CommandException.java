@@ -1,0 +1,39 @@
+package dev.cetera.ctl.session;
+
+import org.jspecify.annotations.Nullable;
+
+/// A command that could not be done. The message goes to the error stream behind `Error: `.
+public final class CommandException extends Exception {
+    private static final long serialVersionUID = 1;
+    private final ExitCode exit;
+    private final boolean told;
+
+    public CommandException(ExitCode exit, @Nullable String message) {
+        super(String.valueOf(message), null, false, false);
+        this.exit = exit;
+        this.told = false;
+    }
+
+    private CommandException(ExitCode exit) {
+        super("", null, false, false);
+        this.exit = exit;
+        this.told = true;
+    }
+
+    public static CommandException badArguments(String message) {
+        return new CommandException(ExitCode.BAD_ARGUMENTS, message);
+    }
+
+    /// One whose reasons were printed already.
+    public static CommandException told(ExitCode exit) {
+        return new CommandException(exit);
+    }
+
+    public ExitCode exit() {
+        return exit;
+    }
+
+    public boolean isTold() {
+        return told;
+    }
+}

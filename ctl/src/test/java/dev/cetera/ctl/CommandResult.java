@@ -1,0 +1,36 @@
+package dev.cetera.ctl;
+
+import dev.cetera.ctl.session.Terminal;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// What came of a command line.
+record CommandResult(int code, String out, String err) {
+    static CommandResult line(String... words) {
+        return line(Map.of(), words);
+    }
+
+    static CommandResult line(Map<String, String> environment, String... words) {
+        return line(environment, new ByteArrayOutputStream(), words);
+    }
+
+    /// @param err may be read while the command runs
+    static CommandResult line(Map<String, String> environment, ByteArrayOutputStream err, String... words) {
+        var out = new ByteArrayOutputStream();
+        var terminal = new Terminal(
+                new ByteArrayInputStream(new byte[0]),
+                new PrintStream(out, false, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                environment,
+                Optional::empty,
+                _ -> {},
+                () -> 80);
+        int code = new Ctl(terminal).run(List.of(words));
+        return new CommandResult(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,31 @@
+package dev.cetera.ctl.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class RateLimiterTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    @Test
+    void writesAreDueAtEvenIntervalsUntilTheTimeIsOver() {
+        var rateLimiter = new RateLimiter(4, 2, 0, SECOND);
+        for (long due = 0; due < SECOND; due += SECOND / 4) {
+            assertThat(rateLimiter.next(0)).hasValue(due);
+        }
+        assertThat(rateLimiter.next(0)).isEmpty();
+        assertThat(rateLimiter.next(0)).isEmpty();
+    }
+
+    @Test
+    void whoComesLateMakesUpForNoMoreThanTheBacklog() {
+        var rateLimiter = new RateLimiter(10, 2, 0, 60 * SECOND);
+        assertThat(rateLimiter.next(0)).hasValue(0);
+        // Ten were missed in the second that nobody came.
+        assertThat(rateLimiter.next(SECOND)).hasValue(8 * SECOND / 10);
+        assertThat(rateLimiter.next(SECOND)).hasValue(9 * SECOND / 10);
+        assertThat(rateLimiter.next(SECOND)).isEqualTo(OptionalLong.of(SECOND));
+        assertThat(rateLimiter.next(SECOND)).hasValue(11 * SECOND / 10);
+    }
+}

@@ -1,0 +1,19 @@
+package dev.cetera.ctl.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+class InterruptibleWaitTest {
+    /// Or the place in a queue would not be given back.
+    @Test
+    void whatInterruptsAStepInterruptsNothingAfterIt() {
+        assertThatThrownBy(() -> InterruptibleWait.interruptibly(() -> {
+                    Thread.currentThread().interrupt();
+                    throw new CommandException(ExitCode.ERROR, "interrupted");
+                }))
+                .isInstanceOf(CommandException.class);
+        assertThat(Thread.interrupted()).isFalse();
+    }
+}

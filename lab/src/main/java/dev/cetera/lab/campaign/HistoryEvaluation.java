@@ -1,0 +1,81 @@
+package dev.cetera.lab.campaign;
+
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.lab.check.Checks;
+import dev.cetera.lab.check.Linearization;
+import dev.cetera.lab.check.TimeTolerance;
+import dev.cetera.lab.history.History;
+import dev.cetera.lab.history.Operation;
+import dev.cetera.lab.history.Outcome;
+import dev.cetera.lab.history.Watch;
+import dev.cetera.lab.workload.OutcomeCounts;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Holds the history of a round against all promises, and counts what is in it.
+final class HistoryEvaluation {
+    private final Settings settings;
+    private final History history;
+    private final TimeTolerance timeTolerance;
+
+    HistoryEvaluation(Settings settings, History history, TimeTolerance timeTolerance) {
+        this.settings = settings;
+        this.history = history;
+        this.timeTolerance = timeTolerance;
+    }
+
+    /// Throws a [dev.cetera.lab.check.Violation] when a promise was broken.
+    CampaignStats tale(
+            OutcomeCounts calls, Map<String, Integer> faults, List<Duration> elections, int compared, int snapshots) {
+        Linearization linearization = Checks.check(history, timeTolerance);
+        long events = 0;
+        int legs = 0;
+        for (Watch watch : history.watches()) {
+            for (Watch.WatchStream watchStream : watch.legs()) {
+                legs++;
+                events += watchStream.told().stream()
+                        .mapToInt(timedResponse -> timedResponse.response().getEventsCount())
+                        .sum();
+            }
+        }
+        return new CampaignStats(
+                1,
+                linearization.isDecided() ? 0 : 1,
+                calls.rows(),
+                faults,
+                elections,
+                outages(),
+                events,
+                legs,
+                compared,
+                snapshots);
+    }
+
+    /// Between two acknowledged writes, by the times of their acknowledgements.
+    private List<Duration> outages() {
+        long[] acknowledged = history.operations().stream()
+                .filter(HistoryEvaluation::isWrite)
+                .mapToLong(Operation::ended)
+                .sorted()
+                .toArray();
+        var found = new ArrayList<Duration>();
+        for (int i = 1; i < acknowledged.length; i++) {
+            Duration gap = Duration.ofNanos(acknowledged[i] - acknowledged[i - 1]);
+            if (gap.compareTo(settings.electionTimeout()) > 0) {
+                found.add(gap);
+            }
+        }
+        return found;
+    }
+
+    private static boolean isWrite(Operation operation) {
+        return operation.outcome() instanceof Outcome.Answered(var response)
+                && (response instanceof PutResponse
+                        || response instanceof DeleteRangeResponse
+                        || response instanceof TxnResponse);
+    }
+}

@@ -1,0 +1,43 @@
+package dev.cetera.lab.check;
+
+import dev.cetera.lab.history.History;
+import dev.cetera.lab.history.Operation;
+import dev.cetera.lab.history.Outcome;
+import io.grpc.Status;
+import java.util.List;
+import java.util.Set;
+
+/// While nothing troubles anybody, whoever asks a member is told what became of it. Nothing but a want of room may
+/// leave that open: a member says so, and may have done what it was asked for all the same.
+public final class Availability {
+    static final String NAME = "Availability";
+
+    private Availability() {}
+
+    /// Looks at all calls that were made in a time of calm.
+    ///
+    /// @param from    when all had been calm for a while
+    /// @param until   up to here clients waited for their answers, however long
+    /// @param members that were there all the time
+    /// @return how many calls that were
+    /// @throws Violation when one of them has no outcome
+    public static int check(History history, long from, long until, Set<String> members) {
+        var calls = history.operations().stream()
+                .filter(call -> call.called() >= from && call.called() < until && members.contains(call.member()))
+                .toList();
+        for (var call : calls) {
+            if (isOpen(call)) {
+                throw new Violation(
+                        NAME,
+                        "nothing kept a member from answering " + Transcript.line(call),
+                        new History(List.of(call), List.of(), false, history.members()));
+            }
+        }
+        return calls.size();
+    }
+
+    private static boolean isOpen(Operation call) {
+        return call.outcome() instanceof Outcome.Unknown(var why)
+                && !why.startsWith(Status.Code.RESOURCE_EXHAUSTED.name());
+    }
+}

@@ -1,0 +1,56 @@
+package dev.cetera.lab.check;
+
+import dev.cetera.lab.history.History;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Times in which a member surely was not started anew: a stream to it lasted. Immutable once made.
+final class UptimeIntervals {
+    /// @param from  the first answer of a stream
+    /// @param until the last one, of this or others that lasted meanwhile
+    record Interval(long from, long until) {
+        /// Whether the member answered a call in this life. A call from before may have found it dead at
+        /// first.
+        boolean contains(long called, long ended) {
+            return from <= called && ended <= until;
+        }
+    }
+
+    private final Map<String, List<Interval>> byMember = new HashMap<>();
+
+    UptimeIntervals(History history) {
+        var streams = new HashMap<String, List<Interval>>();
+        for (var watch : history.watches()) {
+            for (var watchStream : watch.legs()) {
+                if (!watchStream.told().isEmpty()) {
+                    streams.computeIfAbsent(watchStream.member(), _ -> new ArrayList<>())
+                            .add(new Interval(
+                                    watchStream.told().getFirst().at(),
+                                    watchStream.told().getLast().at()));
+                }
+            }
+        }
+        streams.forEach((member, lives) -> byMember.put(member, joined(lives)));
+    }
+
+    private static List<Interval> joined(List<Interval> lives) {
+        lives.sort(Comparator.comparingLong(Interval::from));
+        var joined = new ArrayList<Interval>();
+        for (var interval : lives) {
+            var last = joined.isEmpty() ? null : joined.getLast();
+            if (last != null && interval.from() <= last.until()) {
+                joined.set(joined.size() - 1, new Interval(last.from(), Math.max(last.until(), interval.until())));
+            } else {
+                joined.add(interval);
+            }
+        }
+        return joined;
+    }
+
+    List<Interval> of(String member) {
+        return byMember.getOrDefault(member, List.of());
+    }
+}

@@ -1,0 +1,68 @@
+package dev.cetera.lab.check;
+
+import dev.cetera.lab.history.Watch;
+
+/// Created once, and before anything else; cancelled at most once, and nothing comes after it. A member
+/// cancels only what it must: a range without keys, a watch that needs what is compacted ([WatchCompaction]),
+/// one that lacks a permission.
+final class WatchLifecycle {
+    private static final String NAME = "WatchLifecycle";
+
+    private WatchLifecycle() {}
+
+    static void check(ExpectedWatchStream expectedWatchStream) {
+        var told = expectedWatchStream.leg().told();
+        if (told.isEmpty()) {
+            if (expectedWatchStream.isFinished()) {
+                throw expectedWatchStream.violation(NAME, "it was never created");
+            }
+            return;
+        }
+        for (int i = 0; i < told.size(); i++) {
+            var response = told.get(i).response();
+            if (response.getCreated() != (i == 0)) {
+                throw expectedWatchStream.violation(NAME, i == 0 ? "it was not created first" : "it was created twice");
+            }
+            if (response.getCanceled() && i < told.size() - 1) {
+                throw expectedWatchStream.violation(NAME, "something came after it was cancelled");
+            }
+        }
+        checkIds(expectedWatchStream);
+        checkEnd(expectedWatchStream);
+    }
+
+    private static void checkIds(ExpectedWatchStream expectedWatchStream) {
+        var told = expectedWatchStream.leg().told();
+        long id = told.getFirst().response().getWatchId();
+        for (var one : told) {
+            boolean isNamed = one.response().getWatchId() == id || ExpectedWatchStream.isBookmark(one.response());
+            if (!isNamed) {
+                throw expectedWatchStream.violation(
+                        NAME,
+                        "its id was " + id + ", and then " + one.response().getWatchId());
+            }
+        }
+    }
+
+    private static void checkEnd(ExpectedWatchStream expectedWatchStream) {
+        var watchStream = expectedWatchStream.leg();
+        var last = watchStream.told().getLast().response();
+        if (watchStream.end() == Watch.End.CANCELED_BY_MEMBER && !last.getCanceled()) {
+            throw expectedWatchStream.violation(NAME, "it was cancelled without a word");
+        }
+        if (last.getCanceled() && (watchStream.end() == Watch.End.HISTORY || watchStream.end() == Watch.End.BROKEN)) {
+            throw expectedWatchStream.violation(NAME, "it was cancelled, and goes on");
+        }
+        boolean canBe = !expectedWatchStream.range().isEmpty();
+        boolean forNoReason = last.getCanceled()
+                && watchStream.end() == Watch.End.CANCELED_BY_MEMBER
+                && last.getCompactRevision() == 0
+                && last.getCancelReason().isEmpty();
+        if (forNoReason && canBe) {
+            throw expectedWatchStream.violation(NAME, "it was cancelled for no reason");
+        }
+        if (!canBe && !last.getCanceled()) {
+            throw expectedWatchStream.violation(NAME, "it was created for a range without keys");
+        }
+    }
+}

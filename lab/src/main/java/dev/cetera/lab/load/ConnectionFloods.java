@@ -1,0 +1,67 @@
+package dev.cetera.lab.load;
+
+import dev.cetera.testkit.Await;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BiFunction;
+
+/// Very many clients at once, and hostile ones, each kind for some seconds. A server may turn them away.
+///
+/// They run in the same process as the probes of [Pauses], so some of what those wait is the generator's doing.
+final class ConnectionFloods {
+    private final List<String> endpoints;
+    private final Settings writing;
+    private final double seconds;
+    private final Progress progress;
+
+    ConnectionFloods(List<String> endpoints, Settings writing, double seconds, Progress progress) {
+        this.endpoints = endpoints;
+        this.writing = writing;
+        this.seconds = seconds;
+        this.progress = progress;
+    }
+
+    /// Each puts again as soon as it has its answer.
+    void put(int clients) throws InterruptedException {
+        Settings crowd = writing.withClients(clients);
+        ask(crowd.connections(), (connections, meter) -> Workload.PUT.open(crowd, connections, meter));
+    }
+
+    /// All on one stream, with a key each, while those keys are put.
+    void watch(int watchers) throws InterruptedException {
+        ask(1, (connection, meter) -> new WatchLoad(writing, connection, meter, watchers, 1, writing.clients()));
+    }
+
+    /// Connections on which nothing is said.
+    void keepSilent(int clients) throws IOException, InterruptedException {
+        try (var _ = new Sockets(endpoints.getFirst(), clients, progress)) {
+            Stopwatch.pass(seconds);
+        }
+    }
+
+    /// See [SlowLoris].
+    void askSlowly(int clients) throws IOException, InterruptedException {
+        try (var sockets = new Sockets(endpoints.getFirst(), clients, progress)) {
+            int cutOff = SlowLoris.talk(sockets, seconds);
+            progress.say("  the server has cut off " + cutOff + " of " + sockets.count());
+        }
+    }
+
+    /// Afterwards every request must be answered, be it by a refusal, and every event must arrive.
+    private void ask(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
+        // Not the probes' own: thousands who are refused and try again would delay them.
+        try (var later = Meter.timer();
+                var connections = new Connections(endpoints, count)) {
+            var meter = new Meter(Long.MAX_VALUE, later);
+            try (Load load = clients.apply(connections, meter)) {
+                load.start();
+                Stopwatch.pass(seconds);
+                meter.stop();
+                Await.await("the crowd has its answers and events", Load.DRAIN, load::idle);
+            }
+            if (!meter.errors().isEmpty()) {
+                progress.say("  the crowd was refused: " + meter.errors());
+            }
+        }
+    }
+}

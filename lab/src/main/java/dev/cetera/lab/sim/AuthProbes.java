@@ -1,0 +1,154 @@
+package dev.cetera.lab.sim;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.RequestHeader;
+import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.auth.Authorization;
+import dev.cetera.lab.model.AuthModel;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/// Come to a member as each of the users, for what the log can't show: that the right ones are let in to what is
+/// not asked for there, and nobody else to what only the right ones ever try. Confined.
+final class AuthProbes {
+    /// As the end of a range in a request: none.
+    private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
+
+    /// All requests about users and roles, but that for a token.
+    private static final List<FieldDescriptor> ADMINISTRATION = InternalRaftRequest.getDescriptor().getFields().stream()
+            .filter(field -> field.getName().startsWith("auth_"))
+            .toList();
+
+    private final Host host;
+    private final AuthModel authModel;
+    private final Set<Long> leases;
+    private final Collection<KeyValue> keys;
+
+    /// @param authModel of the moment, as everything else
+    /// @param keys   in their order
+    AuthProbes(Host host, AuthModel authModel, Set<Long> leases, Collection<KeyValue> keys) {
+        this.host = host;
+        this.authModel = authModel;
+        this.leases = leases;
+        this.keys = keys;
+    }
+
+    void come() {
+        for (var user : authModel.users().keySet()) {
+            watch(user);
+            renew(user);
+            administer(user);
+            askForLeasedKeys(user);
+        }
+    }
+
+    /// Ranges like those that somebody was granted.
+    private void watch(String user) {
+        var node = host.desk().as(new Caller.User(user));
+        for (var permissions : authModel.roles().values()) {
+            for (var permission : permissions) {
+                for (var end : List.of(permission.getRangeEnd(), ByteString.EMPTY, NO_END)) {
+                    boolean may = node.mayWatch(permission.getKey().toByteArray(), end.toByteArray()) == null;
+                    compare(
+                            may,
+                            authModel.mayWatch(user, permission.getKey(), end),
+                            user,
+                            () -> "watch from " + permission.getKey().toStringUtf8() + " to '" + end.toStringUtf8()
+                                    + "'");
+                }
+            }
+        }
+    }
+
+    /// Whoever may end a lease may keep it alive.
+    private void renew(String user) {
+        var needs = needs(user);
+        for (long lease : leases) {
+            var end = request(user)
+                    .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease))
+                    .build();
+            compare(
+                    needs.leaseRenew(lease) == null,
+                    authModel.allows(end, this::attached),
+                    user,
+                    () -> "keep alive lease " + lease);
+        }
+    }
+
+    private void administer(String user) {
+        var needs = needs(user);
+        for (var kind : ADMINISTRATION) {
+            var empty = request(user);
+            var request =
+                    empty.setField(kind, empty.newBuilderForField(kind).build()).build();
+            compare(
+                    needs.request(request) == null,
+                    authModel.allows(request, this::attached),
+                    user,
+                    () -> "ask for " + kind.getName());
+        }
+    }
+
+    /// Asks only who counts leases down, and so need ask nobody else.
+    private void askForLeasedKeys(String user) {
+        var leased = keys.stream().filter(kv -> kv.getLease() != 0).findFirst();
+        if (leased.isEmpty()
+                || !authModel.enabled()
+                || !host.engine().machine().leases().isPrimary()) {
+            return;
+        }
+        var node = host.desk().as(new Caller.User(user));
+        var request = LeaseTimeToLiveRequest.newBuilder()
+                .setID(leased.get().getLease())
+                .setKeys(true)
+                .build();
+        node.leaseTimeToLive(request, new Callback<>() {
+            @Override
+            public void done(LeaseTimeToLiveResponse response) {
+                // The rights are those of this moment, which may be a later one.
+                for (var key : response.getKeysList()) {
+                    ReferenceLog.check(
+                            node.mayWatch(key.toByteArray(), new byte[0]) == null,
+                            () -> host + " shows " + user + " the leased key " + key.toStringUtf8());
+                }
+            }
+
+            @Override
+            public void refused(Refusal why) {}
+        });
+    }
+
+    private Authorization needs(String user) {
+        var machine = host.engine().machine();
+        var authSnapshot = machine.accounts().now();
+        return Authorization.door(authSnapshot, new Caller.User(user).under(authSnapshot), machine.leases()::nextKey);
+    }
+
+    private InternalRaftRequest.Builder request(String user) {
+        return InternalRaftRequest.newBuilder()
+                .setHeader(RequestHeader.newBuilder().setUsername(user).setAuthRevision(authModel.revision()));
+    }
+
+    private List<ByteString> attached(long lease) {
+        return keys.stream()
+                .filter(kv -> kv.getLease() == lease)
+                .map(KeyValue::getKey)
+                .toList();
+    }
+
+    private void compare(boolean may, boolean should, String user, Supplier<String> what) {
+        ReferenceLog.check(
+                may == should,
+                () -> host + (may ? " lets " : " doesn't let ") + user + " " + what.get() + " under " + authModel);
+    }
+}

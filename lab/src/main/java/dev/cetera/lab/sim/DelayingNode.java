@@ -1,0 +1,66 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import dev.cetera.node.Node;
+import dev.cetera.node.RawRangeResponse;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A member's node whose threads are now and then held up when they have just read a range, as any may be: its
+/// service gets what was read when the store has gone on. All else goes to the node and back as it is. Confined.
+final class DelayingNode implements InvocationHandler {
+    private final Node node;
+    private final SimServices.Executors executors;
+
+    private DelayingNode(Node node, SimServices.Executors executors) {
+        this.node = node;
+        this.executors = executors;
+    }
+
+    static Node of(Node node, SimServices.Executors executors) {
+        return (Node) Proxy.newProxyInstance(
+                Node.class.getClassLoader(), new Class<?>[] {Node.class}, new DelayingNode(node, executors));
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // the signature says of what the answer is
+    public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+        if (arguments != null && arguments[0] instanceof Caller caller) {
+            return of(node.as(caller), executors);
+        }
+        if (arguments != null && arguments[0] instanceof RangeRequest range) {
+            node.range(range, late((Callback<RawRangeResponse>) arguments[1]));
+            return null;
+        }
+        try {
+            return method.invoke(node, arguments);
+        } catch (InvocationTargetException thrown) {
+            throw Objects.requireNonNull(thrown.getCause());
+        }
+    }
+
+    private Callback<RawRangeResponse> late(Callback<RawRangeResponse> callback) {
+        return new Callback<>() {
+            @Override
+            public void done(RawRangeResponse found) {
+                if (executors.isHeldUp()) {
+                    executors.run(() -> callback.done(found));
+                } else {
+                    callback.done(found);
+                }
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                callback.refused(why);
+            }
+        };
+    }
+}

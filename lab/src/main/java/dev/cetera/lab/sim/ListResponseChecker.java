@@ -1,0 +1,55 @@
+package dev.cetera.lab.sim;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
+import dev.cetera.api.etcdserverpb.AuthUserGetRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
+import dev.cetera.api.etcdserverpb.AuthUserListResponse;
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.MemberListResponse;
+import dev.cetera.lab.history.History;
+import dev.cetera.lab.history.Outcome;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// What clients were told of the members, and of users and roles: it was so after some entry of the log, perhaps
+/// long ago.
+final class ListResponseChecker {
+    private ListResponseChecker() {}
+
+    static void check(History history, ReferenceLog referenceLog) {
+        for (var operation : history.operations()) {
+            ReferenceLog.check(
+                    !(operation.outcome() instanceof Outcome.Answered(var response))
+                            || wasSo(operation.request(), response, referenceLog),
+                    () -> operation + " was never so");
+        }
+    }
+
+    private static boolean wasSo(Message request, Message response, ReferenceLog referenceLog) {
+        return switch (response) {
+            case MemberListResponse list -> {
+                var ids = list.getMembersList().stream().map(Member::getID).collect(Collectors.toSet());
+                yield referenceLog.wasEver((members, _) -> members.equals(ids));
+            }
+            case AuthUserListResponse list -> {
+                var names = Set.copyOf(list.getUsersList());
+                yield referenceLog.wasEver(
+                        (_, authModel) -> authModel.users().keySet().equals(names));
+            }
+            case AuthUserGetResponse user -> {
+                var name = ((AuthUserGetRequest) request).getName();
+                var roles = Set.copyOf(user.getRolesList());
+                yield referenceLog.wasEver(
+                        (_, authModel) -> roles.equals(authModel.users().get(name)));
+            }
+            case AuthRoleGetResponse role -> {
+                var name = ((AuthRoleGetRequest) request).getRole();
+                yield referenceLog.wasEver((_, authModel) ->
+                        role.getPermList().equals(authModel.roles().get(name)));
+            }
+            default -> true;
+        };
+    }
+}

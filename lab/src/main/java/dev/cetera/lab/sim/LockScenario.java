@@ -1,0 +1,100 @@
+package dev.cetera.lab.sim;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.v3lockpb.LockGrpc;
+import dev.cetera.api.v3lockpb.LockRequest;
+import dev.cetera.api.v3lockpb.LockResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Three who want the same lock, one after the other. The first one has it, and the second one gives up: the third
+/// one has nobody right before it any more, and the lock is not free. Whoever is refused, or slow to come into the
+/// line, has reasons of its own, and then this says nothing. Confined.
+final class LockScenario {
+    private static final ByteString LOCK = ByteString.copyFromUtf8("lock");
+    private static final long STEP = 10 * EventQueue.MILLISECOND;
+    private static final long PATIENCE = 500 * EventQueue.MILLISECOND;
+
+    /// By then whoever waits has heard of a change, and has been told what comes of it.
+    private static final long UNTIL_TOLD = 300 * EventQueue.MILLISECOND;
+
+    private final FinalChecks finalChecks;
+    private final SimEndpoints simEndpoints;
+    private final ReferenceLog referenceLog;
+    private final EventQueue eventQueue;
+
+    LockScenario(FinalChecks finalChecks, SimEndpoints simEndpoints, ReferenceLog referenceLog, EventQueue eventQueue) {
+        this.finalChecks = finalChecks;
+        this.simEndpoints = simEndpoints;
+        this.referenceLog = referenceLog;
+        this.eventQueue = eventQueue;
+    }
+
+    /// Takes a second. The lock stays taken.
+    void run() throws Exception {
+        var members = finalChecks.members();
+        var first = new Contender(simEndpoints.to(members.getFirst()));
+        if (!comesTo(() -> first.key != null)) {
+            return;
+        }
+        var second = new Contender(simEndpoints.to(members.getLast()));
+        if (!comesTo(() -> line().size() == 2)) {
+            return;
+        }
+        var third = new Contender(simEndpoints.to(members.getFirst()));
+        if (!comesTo(() -> line().size() == 3)) {
+            return;
+        }
+        eventQueue.runUntil(eventQueue.now() + UNTIL_TOLD);
+        second.giveUp();
+        eventQueue.runUntil(eventQueue.now() + UNTIL_TOLD);
+        ReferenceLog.check(
+                third.key == null || !line().contains(first.key),
+                () -> "two have the same lock at " + members.getFirst());
+    }
+
+    private boolean comesTo(BooleanSupplier so) throws Exception {
+        long end = eventQueue.now() + PATIENCE;
+        while (!so.getAsBoolean() && eventQueue.now() < end) {
+            eventQueue.runUntil(eventQueue.now() + STEP);
+        }
+        return so.getAsBoolean();
+    }
+
+    /// The keys of all who want it. Each has a lease of its own in its name, so none comes back once it is gone.
+    private Set<ByteString> line() {
+        var model = referenceLog.model();
+        var keys = model.at(model.revision()).keySet();
+        return keys.stream().filter(key -> key.startsWith(LOCK)).collect(Collectors.toSet());
+    }
+
+    private static final class Contender extends ClientCall.Listener<LockResponse> {
+        private final ClientCall<LockRequest, LockResponse> call;
+
+        /// Of whoever has been told that it has the lock.
+        private @Nullable ByteString key;
+
+        Contender(Channel way) {
+            call = way.newCall(LockGrpc.getLockMethod(), CallOptions.DEFAULT);
+            call.start(this, new Metadata());
+            call.request(2);
+            call.sendMessage(LockRequest.newBuilder().setName(LOCK).build());
+            call.halfClose();
+        }
+
+        void giveUp() {
+            call.cancel("it has waited for long enough", null);
+        }
+
+        @Override
+        public void onMessage(LockResponse response) {
+            key = response.getKey();
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.lab.history.History;
+import dev.cetera.lab.history.Operation;
+import dev.cetera.lab.history.Outcome;
+import java.util.HashMap;
+import java.util.Map;
+
+/// Whose file had reached its quota, and when. All members carry out what is in the log, whether there is room or
+/// not; but one that had none says so to its client, and raises the alarm that keeps more from coming. Confined.
+final class QuotaTracker {
+    /// A member as it was seen last.
+    private record Seen(int life, long revision, boolean isFull) {}
+
+    private final long quotaBytes;
+    private final Map<Host, Seen> seen = new HashMap<>();
+
+    /// By member, whether each revision was made with a full file. After a restart some are made again; the first
+    /// time counts, when somebody may have waited for it.
+    private final Map<String, Map<Long, Boolean>> revisions = new HashMap<>();
+
+    /// @param quotaBytes 0 for so much that nobody reaches it
+    QuotaTracker(long quotaBytes) {
+        this.quotaBytes = quotaBytes;
+    }
+
+    /// A member has done something, or has begun.
+    void look(Host host) {
+        if (quotaBytes == 0) {
+            return;
+        }
+        var machine = host.engine().machine();
+        var now = new Seen(
+                host.life(),
+                machine.store().view().revision(),
+                machine.backend().size() >= quotaBytes);
+        var before = seen.put(host, now);
+        if (before != null && before.life() == now.life()) {
+            var made = revisions.computeIfAbsent(host.name, _ -> new HashMap<>());
+            for (long revision = before.revision() + 1; revision <= now.revision(); revision++) {
+                made.putIfAbsent(revision, before.isFull() && now.isFull());
+            }
+        }
+    }
+
+    /// Looks at what clients were told.
+    ///
+    /// @param calm    since then nothing keeps a member from raising an alarm
+    /// @param alarmed whether one for lack of space was ever raised
+    void check(History history, long calm, boolean alarmed) {
+        for (var operation : history.operations()) {
+            switch (operation.outcome()) {
+                case Outcome.Answered(PutResponse response) ->
+                    ReferenceLog.check(
+                            !wasFull(operation, response.getHeader().getRevision()),
+                            () -> operation + " was taken by a member whose file is beyond its quota of " + quotaBytes
+                                    + " bytes");
+                case Outcome.Unknown(var why) ->
+                    ReferenceLog.check(
+                            alarmed || operation.called() < calm || !why.endsWith(Refusal.NO_SPACE.text()),
+                            () -> operation + " found no room, and no alarm was raised");
+                default -> {}
+            }
+        }
+    }
+
+    private boolean wasFull(Operation put, long revision) {
+        return revisions.getOrDefault(put.member(), Map.of()).getOrDefault(revision, false);
+    }
+}

@@ -1,0 +1,702 @@
+package dev.cetera.lab.sim;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.auth.AuthStore;
+import dev.cetera.cluster.Member;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.lab.history.History;
+import dev.cetera.lab.history.Operation;
+import dev.cetera.lab.model.AuthModel;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeCursor;
+import dev.cetera.mvcc.RangeQuery;
+import dev.cetera.mvcc.RangeResult;
+import dev.cetera.mvcc.View;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raftpb.MalformedException;
+import dev.cetera.raftpb.RaftCodec;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The one log that all members must agree on, and what follows from it: the state after each entry, as an
+/// obvious model has it, and the result of each request. What was committed first counts; whoever has it
+/// differently later breaks a promise. Confined.
+final class ReferenceLog {
+    /// What made a revision.
+    private record Change(InternalRaftRequest request, Outcome<? extends Message> outcome) {}
+
+    private record Alarm(long member, AlarmType type) {}
+
+    /// A token that no entry from `index` on leaves good.
+    private record EndedToken(String token, String user, long index) {}
+
+    private record EndedLease(long lease, long index) {}
+
+    /// What a reader in a life of a member has in hand.
+    private record HeldView(int life, View view) {}
+
+    /// The state after one entry.
+    private record AppliedState(long revision, long compacted, Set<Long> leases, Set<Long> members, AuthModel access) {}
+
+    /// All state of a member at one index, as far as others must have the same.
+    private record State(
+            long revision,
+            long compacted,
+            List<Long> leases,
+            List<Member> members,
+            Set<Long> removed,
+            List<AlarmMember> alarms,
+            int legacyHash,
+            @Nullable Integer keysHash) {}
+
+    /// Told of what the log says.
+    interface Listener {
+        void memberAdded(String peerUrl);
+
+        /// It is reached elsewhere, or there as well.
+        void memberMoved(String from, List<String> to);
+
+        void memberRemoved(long id);
+
+        /// Somebody has applied its end, whoever wanted it.
+        void leaseEnded(long id);
+    }
+
+    private static final int CONFIGURATIONS = 3;
+
+    /// In seconds: one and a half election timeouts, so that no lease ends while a new leader is elected.
+    private static final long LEAST_TTL = 2;
+
+    private final List<Entry> committed = new ArrayList<>();
+    private final List<AppliedState> moments = new ArrayList<>();
+    private final Map<Long, Change> changes = new HashMap<>();
+    private final Set<Alarm> raised = new HashSet<>();
+    private final Set<AlarmType> alarms = EnumSet.noneOf(AlarmType.class);
+
+    /// Of whom it may be said that they are damaged.
+    private final Set<Long> accused = new HashSet<>();
+
+    /// How often that was said of anybody.
+    private int accusations;
+
+    private final Map<Long, State> states = new HashMap<>();
+    private final Model model = new Model();
+    private final Listener listener;
+    private AuthModel authModel = AuthModel.NOBODY;
+    private Set<Long> members = Set.of();
+    private final Map<Long, List<String>> peerUrls = new TreeMap<>();
+    private int leasesRevoked;
+    private boolean ranOutOfSpace;
+
+    /// Those whose end nobody was seen to have applied, in the order of the log.
+    private final ArrayDeque<EndedLease> endedLeases = new ArrayDeque<>();
+
+    /// Tokens that clients may hold, with their users; in time members forget them by themselves.
+    private final Map<String, String> tokens = new TreeMap<>();
+
+    private final List<EndedToken> endedTokens = new ArrayList<>();
+    private final PasswordHistory passwordHistory = new PasswordHistory();
+
+    /// As each member was when it was last looked at closely.
+    private final Map<Host, HeldView> held = new HashMap<>();
+
+    /// The last of them, the newest at the end.
+    private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>(List.of(Set.of()));
+
+    /// Of all requests in the log.
+    private final Set<ByteString> requests = new HashSet<>();
+
+    /// What members have told the others of themselves, among other values.
+    private final Set<String> published = new HashSet<>();
+
+    ReferenceLog(Listener listener) {
+        this.listener = listener;
+        moments.add(new AppliedState(model.revision(), model.compacted(), Set.of(), members, authModel));
+    }
+
+    Model model() {
+        return model;
+    }
+
+    /// Of the last committed entry that anybody was seen to have.
+    long lastIndex() {
+        return committed.size();
+    }
+
+    /// Who is a member after everything that is known to be committed.
+    Set<Long> members() {
+        return members;
+    }
+
+    /// Where each of them is reached.
+    Collection<List<String>> peerUrls() {
+        return Collections.unmodifiableCollection(peerUrls.values());
+    }
+
+    /// Those that somebody may still count by, the newest at the end.
+    Collection<Set<Long>> configurations() {
+        return configurations;
+    }
+
+    /// Whether a member has ever told the others that clients reach it there.
+    boolean wasPublished(String name, List<String> clientUrls) {
+        var urls = String.join("\",\"", clientUrls);
+        return published.contains("{\"name\":\"" + name + "\",\"clientURLs\":[\"" + urls + "\"]}");
+    }
+
+    /// Who was one after the entry at `index`.
+    Set<Long> membersAt(long index) {
+        return moments.get((int) index).members();
+    }
+
+    /// As many as there ever were at a time.
+    int mostLeases() {
+        return moments.stream()
+                .mapToInt(appliedState -> appliedState.leases().size())
+                .max()
+                .orElse(0);
+    }
+
+    Entry entry(long index) {
+        return committed.get((int) index - 1);
+    }
+
+    /// Leases that a client or a leader ended.
+    int leasesRevoked() {
+        return leasesRevoked;
+    }
+
+    /// Whether the alarm for that was ever raised.
+    boolean ranOutOfSpace() {
+        return ranOutOfSpace;
+    }
+
+    /// Somebody will say that a member is damaged, which none ever is.
+    void accuse(long member) {
+        accused.add(member);
+    }
+
+    /// How often that was said of anybody, and agreed on.
+    int accusations() {
+        return accusations;
+    }
+
+    /// Members that are said to be damaged.
+    List<Long> suspects() {
+        return raised.stream()
+                .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
+                .map(Alarm::member)
+                .sorted()
+                .toList();
+    }
+
+    AuthModel access() {
+        return authModel;
+    }
+
+    /// Whether anything is true of who was a member, and who might do what, after any entry.
+    boolean wasEver(BiPredicate<Set<Long>, AuthModel> so) {
+        return moments.stream().anyMatch(appliedState -> so.test(appliedState.members(), appliedState.access()));
+    }
+
+    /// Whom each token was given to, while no entry has ended it.
+    Map<String, String> tokens() {
+        return Collections.unmodifiableMap(tokens);
+    }
+
+    /// Whether a user had the right to watch a range at any time since a revision was made. Who gets it back later
+    /// may be told then.
+    boolean mayHaveWatched(long revision, String user, ByteString key, ByteString end) {
+        for (int i = moments.size() - 1; i >= 0 && moments.get(i).revision() >= revision; i--) {
+            if (moments.get(i).access().mayWatch(user, key, end)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    // ---- the log ----
+
+    /// Some member has applied the log up to here.
+    void applied(long index) {
+        for (var next = endedLeases.peek(); next != null && next.index() <= index; next = endedLeases.peek()) {
+            endedLeases.remove();
+            listener.leaseEnded(next.lease());
+        }
+    }
+
+    /// Some member knows that this entry is committed.
+    ///
+    /// @return whether nobody had known it before
+    boolean commit(String who, Entry entry) throws IOException, MalformedException {
+        if (entry.index() <= committed.size()) {
+            var first = entry(entry.index());
+            check(first.equals(entry), () -> who + " has " + entry + " as committed, and committed was " + first);
+            return false;
+        }
+        check(
+                entry.index() == committed.size() + 1,
+                () -> who + " knows as committed " + entry + ", and nobody committed " + (committed.size() + 1));
+        committed.add(entry);
+        apply(entry);
+        moments.add(new AppliedState(model.revision(), model.compacted(), leases(), members, authModel));
+        return true;
+    }
+
+    private Set<Long> leases() {
+        var before = moments.getLast().leases();
+        var now = model.leases().keySet();
+        return before.equals(now) ? before : new TreeSet<>(now);
+    }
+
+    private void apply(Entry entry) throws IOException, MalformedException {
+        if (entry.type() != EntryType.NORMAL) {
+            reconfigure(entry);
+            return;
+        }
+        switch (EntryPayload.decode(entry.data())) {
+            case EntryPayload.Empty() -> {}
+            case EntryPayload.V2(var request) -> {
+                once(request.getID(), entry);
+                published.add(request.getVal());
+            }
+            case EntryPayload.V3 payload -> {
+                once(payload.id(), entry);
+                var request = payload.request();
+                apply(request);
+            }
+        }
+    }
+
+    private void apply(InternalRaftRequest request) {
+        if (request.hasAlarm()) {
+            change(request.getAlarm());
+            return;
+        }
+        if (grows(request) && alarms.contains(AlarmType.NOSPACE)) {
+            return; // refused
+        }
+        if (changesData(request) && alarms.contains(AlarmType.CORRUPT)) {
+            return; // refused
+        }
+        if (!authModel.allows(request, model::attached)) {
+            return; // refused
+        }
+        if (AuthModel.isAboutAccounts(request)) {
+            var before = authModel;
+            authModel = before.after(request);
+            followTokens(request, before);
+            return;
+        }
+        long before = model.revision();
+        var outcome = model.apply(request);
+        if (model.revision() > before) {
+            changes.put(model.revision(), new Change(request, outcome));
+        }
+        if (request.hasLeaseRevoke() && outcome instanceof Outcome.Done) {
+            leasesRevoked++;
+            endedLeases.add(new EndedLease(request.getLeaseRevoke().getID(), committed.size()));
+        }
+    }
+
+    /// A change of the password, the end of the user, and that of all access control end tokens.
+    private void followTokens(InternalRaftRequest request, AuthModel before) {
+        if (request.hasAuthenticate()) {
+            var given = request.getAuthenticate();
+            if (before.enabled() && before.users().containsKey(given.getName())) {
+                tokens.put(given.getSimpleToken() + "." + committed.size(), given.getName());
+            }
+        } else if (authModel.revision() != before.revision()) {
+            passwordHistory.changed(request, committed.size());
+            endTokens(user -> request.hasAuthDisable()
+                    || (request.hasAuthUserChangePassword()
+                            && request.getAuthUserChangePassword().getName().equals(user))
+                    || (request.hasAuthUserDelete()
+                            && request.getAuthUserDelete().getName().equals(user)));
+        }
+    }
+
+    private void endTokens(Predicate<String> ofUser) {
+        tokens.forEach((token, user) -> {
+            if (ofUser.test(user)) {
+                endedTokens.add(new EndedToken(token, user, committed.size()));
+            }
+        });
+        tokens.values().removeIf(ofUser);
+    }
+
+    private void change(AlarmRequest request) {
+        var alarm = request.getAlarm();
+        switch (request.getAction()) {
+            case ACTIVATE -> {
+                check(
+                        alarm != AlarmType.CORRUPT || accused.contains(request.getMemberID()),
+                        () -> Long.toHexString(request.getMemberID())
+                                + " is taken for damaged by a member, and has the same keys as all");
+                accusations += alarm == AlarmType.CORRUPT ? 1 : 0;
+                raised.add(new Alarm(request.getMemberID(), alarm));
+                ranOutOfSpace |= alarm == AlarmType.NOSPACE;
+            }
+            case DEACTIVATE -> raised.remove(new Alarm(request.getMemberID(), alarm));
+            case GET, UNRECOGNIZED -> {}
+        }
+        alarms.clear();
+        raised.forEach(one -> alarms.add(one.type()));
+    }
+
+    /// What is refused while somebody is said to be damaged.
+    private static boolean changesData(InternalRaftRequest request) {
+        return request.hasPut()
+                || request.hasDeleteRange()
+                || request.hasTxn()
+                || request.hasCompaction()
+                || request.hasLeaseGrant()
+                || request.hasLeaseRevoke();
+    }
+
+    /// What is refused while there is no space; of a transaction only the puts of its own branches count.
+    private static boolean grows(InternalRaftRequest request) {
+        var txn = request.getTxn();
+        return request.hasPut()
+                || request.hasLeaseGrant()
+                || txn.getSuccessList().stream().anyMatch(RequestOp::hasRequestPut)
+                || txn.getFailureList().stream().anyMatch(RequestOp::hasRequestPut);
+    }
+
+    /// A request must not be carried out twice. Its number alone may come again: it is made of the wall clock
+    /// at a member's start, which may have been set back since the last one.
+    private void once(long requestId, Entry entry) {
+        check(
+                requestId == 0 || requests.add(ByteString.copyFrom(entry.data())),
+                () -> "the request " + Long.toHexString(requestId) + " at " + entry + " is in the log already");
+    }
+
+    private void reconfigure(Entry entry) throws MalformedException {
+        var change = RaftCodec.decodeConfChange(entry.data());
+        var now = new TreeSet<>(members);
+        switch (change.type()) {
+            case ADD_NODE, ADD_LEARNER -> {
+                // Two operators may add the same process at once; then it is one member.
+                var urls = peerUrls(change);
+                boolean isNew = peerUrls.values().stream().noneMatch(taken -> !Collections.disjoint(taken, urls));
+                if (isNew && now.add(change.nodeId())) {
+                    peerUrls.put(change.nodeId(), urls);
+                    listener.memberAdded(urls.getFirst());
+                }
+            }
+            case REMOVE_NODE -> {
+                peerUrls.remove(change.nodeId());
+                if (now.remove(change.nodeId())) {
+                    listener.memberRemoved(change.nodeId());
+                }
+            }
+            case UPDATE_NODE -> {
+                if (members.contains(change.nodeId())) {
+                    var urls = peerUrls(change);
+                    var before = Objects.requireNonNull(peerUrls.put(change.nodeId(), urls));
+                    listener.memberMoved(before.getFirst(), urls);
+                }
+            }
+        }
+        if (!now.equals(members)) {
+            members = now;
+            configurations.add(now);
+            if (configurations.size() > CONFIGURATIONS) {
+                configurations.remove();
+            }
+        }
+    }
+
+    private static List<String> peerUrls(ConfChange change) {
+        var member = JsonParser.parseString(new String(change.context(), StandardCharsets.UTF_8));
+        return member.getAsJsonObject().getAsJsonArray("peerURLs").asList().stream()
+                .map(JsonElement::getAsString)
+                .toList();
+    }
+
+    // ---- the state ----
+
+    /// Compares what can be compared quickly with the state that follows from the log.
+    void checkQuickly(Host host, long index) {
+        var appliedState = moments.get((int) index);
+        var machine = host.engine().machine();
+        var view = machine.store().view();
+        check(
+                view.revision() == appliedState.revision(),
+                () -> host + " is at revision " + view.revision() + " after entry " + index + ", not "
+                        + appliedState.revision());
+        check(
+                view.compactRevision() == appliedState.compacted(),
+                () -> host + " is compacted at " + view.compactRevision() + " after entry " + index + ", not "
+                        + appliedState.compacted());
+        check(
+                machine.leases().size() == appliedState.leases().size(),
+                () -> host + " has leases " + machine.leases().list() + " after entry " + index + ", not "
+                        + appliedState.leases());
+        var ids = new TreeSet<Long>();
+        machine.members().now().members().forEach(member -> ids.add(member.id()));
+        check(
+                ids.equals(appliedState.members()),
+                () -> host + " has members " + ids + " after entry " + index + ", not " + appliedState.members());
+        var authSnapshot = machine.accounts().now();
+        check(
+                authSnapshot.enabled() == appliedState.access().enabled()
+                        && authSnapshot.revision() == appliedState.access().revision(),
+                () -> host + " asks who somebody is: " + authSnapshot.enabled() + ", under revision "
+                        + authSnapshot.revision() + ", after entry " + index + ", not " + appliedState.access());
+    }
+
+    /// Compares everything: keys with the model, the rest with all members that were looked at at this index.
+    void checkAll(Host host, long index) throws IOException {
+        checkQuickly(host, index);
+        var appliedState = moments.get((int) index);
+        var machine = host.engine().machine();
+        var store = machine.store();
+        var wanted = model.at(appliedState.revision());
+        checkKeys(host, appliedState.revision());
+        checkHeld(host);
+        checkEnds(host);
+        var leases = new ArrayList<>(machine.leases().list());
+        leases.sort(null);
+        check(
+                leases.equals(List.copyOf(appliedState.leases())),
+                () -> host + " has leases " + leases + " after entry " + index + ", not " + appliedState.leases());
+        for (long lease : leases) {
+            var attached = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+            wanted.values().stream().filter(kv -> kv.getLease() == lease).forEach(kv -> attached.add(kv.getKey()));
+            var keys = machine.leases().timeToLiveWithKeys(lease, 0).keys().stream()
+                    .map(ByteString::copyFrom)
+                    .toList();
+            check(
+                    keys.equals(List.copyOf(attached)),
+                    () -> host + " has keys " + keys + " on lease " + lease + ", not " + attached);
+        }
+        var accounts = access(machine.accounts());
+        check(
+                accounts.equals(appliedState.access()),
+                () -> host + " has accounts " + accounts + " after entry " + index + ", not " + appliedState.access());
+        checkTokens(host, index);
+        if (index == lastIndex()) {
+            checkAlarms(host);
+        }
+        new AuthProbes(host, appliedState.access(), appliedState.leases(), wanted.values()).come();
+        // Of a compacted store without a key etcd hashes what the compaction has not got to yet.
+        boolean hashed = appliedState.compacted() < 0 || !wanted.isEmpty();
+        var hash = hashed && store.hashKv(0) instanceof Outcome.Done<KvHash>(var found) ? found.hash() : null;
+        if (hash != null && index == lastIndex()) {
+            var expected = model.hash();
+            check(
+                    expected == null || expected.equals(hash),
+                    () -> host + " has HashKV " + hash + " after entry " + index + ", not " + expected);
+        }
+        var state = new State(
+                appliedState.revision(),
+                appliedState.compacted(),
+                leases,
+                machine.members().now().members().stream()
+                        .map(ReferenceLog::asKnown)
+                        .toList(),
+                machine.members().now().removed(),
+                machine.alarms().list(),
+                legacyHash(machine.saveLegacy()),
+                hash);
+        var first = states.putIfAbsent(index, state);
+        check(
+                first == null || first.equals(state),
+                () -> host + " is in state " + state + " after entry " + index + ", another member was in " + first);
+    }
+
+    /// A view shows for ever what it showed when it was taken, until a compaction or other contents take that away.
+    private void checkHeld(Host host) throws IOException {
+        var now = new HeldView(host.life(), host.engine().machine().store().view());
+        var before = held.put(host, now);
+        if (before == null || before.life() != now.life() || before.view().revision() < model.compacted()) {
+            return;
+        }
+        long revision = before.view().revision();
+        var everything = RangeQuery.between(new byte[] {0}, new byte[] {0});
+        if (before.view().range(everything) instanceof Outcome.Done<RangeResult>(var found)) {
+            checkKeys(
+                    host + " in a view of revision " + revision,
+                    List.copyOf(model.at(revision).values()),
+                    found);
+        }
+    }
+
+    /// Whoever counts leases down ends the next one first.
+    private static void checkEnds(Host host) {
+        var lessor = host.engine().machine().leases();
+        var ends = lessor.expiredAt(Long.MAX_VALUE, Integer.MAX_VALUE).stream()
+                .map(lease -> lessor.timeToLive(lease, 0).remainingSeconds())
+                .toList();
+        check(
+                ends.equals(ends.stream().sorted().toList()),
+                () -> host + " would end leases in the wrong order: after " + ends + " s");
+    }
+
+    private void checkAlarms(Host host) {
+        var there = host.engine().machine().alarms().list();
+        var known = there.stream()
+                .map(alarm -> new Alarm(alarm.getMemberID(), alarm.getAlarm()))
+                .collect(Collectors.toSet());
+        check(known.equals(raised), () -> host + " has the alarms " + there + ", and raised are " + raised);
+    }
+
+    private void checkTokens(Host host, long index) {
+        for (var ended : endedTokens) {
+            check(
+                    ended.index() > index || !host.takes(ended.token()),
+                    () -> host + " still takes a token of " + ended.user() + " after entry " + index
+                            + ", which ended with entry " + ended.index());
+        }
+    }
+
+    private static AuthModel access(AuthStore authStore) {
+        var users = new TreeMap<String, SortedSet<String>>();
+        for (var user : authStore.userNames()) {
+            users.put(user, new TreeSet<>(Objects.requireNonNull(authStore.rolesOf(user))));
+        }
+        var roles = new TreeMap<String, List<Permission>>();
+        for (var role : authStore.roleNames()) {
+            roles.put(role, Objects.requireNonNull(authStore.permissionsOf(role)));
+        }
+        return new AuthModel(authStore.now().enabled(), authStore.now().revision(), users, roles);
+    }
+
+    /// Until a member has published itself, only those who did not start from a snapshot know its name.
+    private static Member asKnown(Member member) {
+        return member.clientUrls().isEmpty() ? Member.of(member.id(), member.peerUrls(), "") : member;
+    }
+
+    /// Without the counters of reads and the times to live: each member counts its own.
+    private static int legacyHash(byte[] saved) {
+        var text = new String(saved, StandardCharsets.UTF_8);
+        return text.replaceFirst("\"getsSuccess\":\\d+,\"getsFail\":\\d+", "")
+                .replaceAll(",\"ttl\":-?\\d+", "")
+                .hashCode();
+    }
+
+    /// @param revision that of the member
+    void checkKeys(Host host, long revision) throws IOException {
+        var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).at(revision);
+        var answer = host.engine().machine().store().range(query);
+        if (!(answer instanceof Outcome.Done<RangeResult>(var found))) {
+            throw broken(host + " can't read revision " + revision + ": " + answer);
+        }
+        checkKeys(
+                host + " at revision " + revision,
+                List.copyOf(model.at(revision).values()),
+                found);
+        long bytes = found.kvs().stream().mapToLong(kv -> kv.listedBytes()).sum();
+        var listed = host.engine().machine().store().list(query, RangeCursor.Shape.AS_STORED, Long.MAX_VALUE);
+        check(
+                listed instanceof Outcome.Done<RangeCursor>(var list) && list.bytes() == bytes,
+                () -> host + " at revision " + revision + ": its index does not know that the keys have " + bytes
+                        + " bytes");
+    }
+
+    static void checkKeys(String where, List<dev.cetera.api.mvccpb.KeyValue> wanted, RangeResult found) {
+        check(
+                found.kvs().size() == wanted.size(),
+                () -> where + ": " + found.kvs().size() + " keys, not " + wanted.size());
+        for (int i = 0; i < wanted.size(); i++) {
+            var kv = found.kvs().get(i);
+            var expected = wanted.get(i);
+            check(
+                    ByteString.copyFrom(kv.encoded()).equals(expected.toByteString()),
+                    () -> where + ": " + kv + ", not " + expected);
+        }
+    }
+
+    // ---- what clients were told ----
+
+    /// What was answered to clients is what follows from the log: who was told of a revision made it, and got
+    /// what it came to; who read all of a range got what it held.
+    void checkAnswers(History history) {
+        passwordHistory.check(history);
+        for (var operation : history.operations()) {
+            if (operation.outcome() instanceof dev.cetera.lab.history.Outcome.Answered(var response)) {
+                switch (operation.request()) {
+                    case PutRequest put -> checkAnswer(operation, response, InternalRaftRequest::getPut, put);
+                    case DeleteRangeRequest delete
+                    when ((DeleteRangeResponse) response).getDeleted() > 0 ->
+                        checkAnswer(operation, response, InternalRaftRequest::getDeleteRange, delete);
+                    case LeaseGrantRequest grant -> {
+                        long ttl = ((LeaseGrantResponse) response).getTTL();
+                        check(
+                                ttl == Math.max(grant.getTTL(), LEAST_TTL),
+                                () -> operation + " was granted for " + ttl + " s");
+                    }
+                    default -> {}
+                }
+            }
+        }
+    }
+
+    private void checkAnswer(
+            Operation operation, Message response, Function<InternalRaftRequest, Message> kind, Message request) {
+        var header = (ResponseHeader)
+                response.getField(response.getDescriptorForType().findFieldByName("header"));
+        var change = changes.get(header.getRevision());
+        check(
+                change != null && kind.apply(change.request()).equals(request),
+                () -> operation + " did not make revision " + header.getRevision() + ", that was " + change);
+        var expected = ((Outcome.Done<?>) Objects.requireNonNull(change).outcome()).value();
+        check(expected.equals(withRevisionOnly(response, header)), () -> operation + " was answered, not " + expected);
+    }
+
+    private static Message withRevisionOnly(Message response, ResponseHeader header) {
+        var alone =
+                ResponseHeader.newBuilder().setRevision(header.getRevision()).build();
+        return response.toBuilder()
+                .setField(response.getDescriptorForType().findFieldByName("header"), alone)
+                .build();
+    }
+
+    static void check(boolean holds, java.util.function.Supplier<String> complaint) {
+        if (!holds) {
+            throw broken(complaint.get());
+        }
+    }
+
+    static AssertionError broken(String complaint) {
+        return new AssertionError(complaint);
+    }
+}

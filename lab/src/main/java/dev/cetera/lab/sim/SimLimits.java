@@ -1,0 +1,108 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.apply.StateLimits;
+import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.BoltOptions;
+import dev.cetera.bolt.ShrinkPolicy;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.lease.LeaseLimits;
+import dev.cetera.mvcc.StoreLimits;
+import dev.cetera.node.spi.LogLimits;
+import dev.cetera.node.spi.NodeLimits;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.watch.WatchLimits;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Random;
+
+/// Sizes of all members of one cluster, far smaller than those of real ones, so that what is rare there
+/// happens here: logs are cut and sent entry by entry, watchers fall out of the ring and read the past page by
+/// page, responses are split, a dozen keys make a tree, a single one a long list. Immutable.
+///
+/// @param snapshotCount entries between two snapshots
+/// @param ringRevisions that watchers in step are fed from
+/// @param quotaBytes    of the backend file; 0 for the usual one
+/// @param smallPages    of the backend file, until it is written anew: some hundred changes are three levels then
+/// @param unreadBytes   of events, from which on whoever watches is waited for
+/// @param checkNanos    between two looks of a leader whether all have the same keys; 0 for none
+record SimLimits(
+        long snapshotCount,
+        LogLimits logLimits,
+        boolean preVote,
+        int ringRevisions,
+        WatchLimits watchLimits,
+        long quotaBytes,
+        NodeLimits sizes,
+        boolean smallPages,
+        int unreadBytes,
+        long checkNanos) {
+    /// Of files of a few pages, so that all of them get shorter again and again: for a single free page, one
+    /// page in a commit, and in several cuts.
+    static final ShrinkPolicy SHRINKING = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
+
+    private static final Path DATABASE = Host.DATA.resolve("member/snap/db");
+    private static final int SMALL_PAGE = 1024;
+
+    static SimLimits any(Random random) {
+        var page = 1 + random.nextInt(40);
+        var pageBytes = random.nextBoolean() ? 1 << 20 : 500;
+        // Clients hear nothing while a member reads what concerns none of them. With small pages they would give it up.
+        var pageKeys = page > 20 && pageBytes > 500 ? random.nextInt(30) : WatchLimits.DEFAULTS.pageKeys();
+        return new SimLimits(
+                random.nextBoolean() ? 10 + random.nextInt(60) : 100_000,
+                LogLimits.DEFAULTS
+                        .withCatchUpEntries(random.nextInt(30))
+                        .withSnapshotBytes(random.nextInt(3) == 0 ? 2_000 + random.nextInt(10_000) : 64 << 20)
+                        .withAppendBytes(random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(1_000))
+                        .withUnwrittenBytes(random.nextBoolean() ? 64 << 20 : 5_000 + random.nextInt(50_000)),
+                random.nextBoolean(),
+                1 << random.nextInt(8),
+                new WatchLimits(
+                        page,
+                        pageBytes,
+                        pageKeys,
+                        1 + random.nextInt(8),
+                        random.nextBoolean() ? 2 << 20 : 300 + random.nextInt(2_000),
+                        WatchLimits.DEFAULTS.mostBytes(),
+                        (2 + random.nextInt(10)) * EventQueue.SECOND),
+                random.nextInt(5) == 0 ? (100 + random.nextInt(300)) << 10 : 0,
+                anySizes(random),
+                random.nextInt(3) == 0,
+                random.nextBoolean() ? RpcLimits.UNREAD_BYTES : 200 + random.nextInt(3_000),
+                random.nextInt(4) == 0 ? (500 + random.nextInt(3_000)) * EventQueue.MILLISECOND : 0);
+    }
+
+    private static NodeLimits anySizes(Random random) {
+        var store = new StoreLimits(
+                6 + random.nextInt(3),
+                2 + random.nextInt(11),
+                1 + random.nextInt(6),
+                10 + random.nextInt(50),
+                random.nextBoolean() ? 16 << 20 : 1_000 + random.nextInt(10_000),
+                random.nextBoolean() ? 256 << 10 : 0);
+        var leases = random.nextBoolean()
+                ? LeaseLimits.DEFAULTS
+                : new LeaseLimits(3 + random.nextInt(4), 3 + random.nextInt(3));
+        return new NodeLimits(
+                random.nextBoolean() ? 512 : 1 + random.nextInt(8),
+                random.nextBoolean() ? 64 << 20 : 3_000 + random.nextInt(20_000),
+                // Leaders of etcd keep none back, so members have to do with what is half compacted.
+                random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.compactingNanos() : 0,
+                new StateLimits(store, leases, random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : 300));
+    }
+
+    /// Puts an empty database where a new member looks for its own, as if a first start had been cut short on a
+    /// system with such pages.
+    static void putSmallPages(FakeDisk disk) {
+        var made = new FakeDisk(1);
+        var file = Path.of("/db");
+        try {
+            Bolt.open(made, file, BoltOptions.DEFAULTS.withPageSize(SMALL_PAGE)).close();
+            disk.put(DATABASE, made.bytes(file));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.request.LocalNode;
+import dev.cetera.rpc.InProcessChannel;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.concurrency.ConcurrencyServices;
+import dev.cetera.rpc.service.Services;
+import dev.cetera.rpc.watch.WatchContext;
+import dev.cetera.rpc.watch.WatchDispatcher;
+import dev.cetera.rpc.watch.WatchFeed;
+import dev.cetera.rpc.watch.WatchService;
+import dev.cetera.watch.EventRing;
+import io.grpc.HandlerRegistry;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+
+/// All that a member in the simulation serves to its clients: the same gRPC services as in a process, with
+/// nothing but its threads exchanged.
+///
+/// @param watching to be turned
+record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher watching, HandlerRegistry services) {
+    /// What a process has other threads for.
+    interface Executors {
+        void run(Runnable task);
+
+        /// Whether too much waits there to take any more.
+        boolean isCrowded();
+
+        /// Whether whoever has just read something is held up before he answers.
+        boolean isHeldUp();
+
+        /// There is something to do for [SimServices#watching].
+        void watchesWait();
+    }
+
+    /// Nobody reads them.
+    private static final Metrics METRICS = new Metrics(Metrics.Detail.BASIC);
+
+    private static final long ELECTION_NANOS = Host.TICK_MILLIS * Host.ELECTION_TICKS * EventQueue.MILLISECOND;
+
+    static SimServices of(Engine engine, WatchFeed feed, SimLimits simLimits, TimeSource time, Executors executors) {
+        var executor = new BlockingExecutor(
+                task -> {
+                    if (executors.isCrowded()) {
+                        throw new RejectedExecutionException();
+                    }
+                    executors.run(task);
+                },
+                why -> {
+                    SimThread.here(); // whoever waits for the member is told now
+                    engine.fail(why);
+                });
+        var localNode = new LocalNode(engine, executor);
+        var member = WatchContext.of(localNode);
+        var watching = feed.join(
+                engine.machine().store(),
+                revision -> new EventRing(simLimits.ringRevisions(), 1 << 20, revision),
+                member,
+                simLimits.watchLimits(),
+                ELECTION_NANOS,
+                new WatchDispatcher.Environment(time, executors::run, executors::watchesWait));
+        // A client's time to read is real time, which no seed decides.
+        var limits = new RpcLimits(128, 1_500_000, RpcLimits.FOR_EVER, simLimits.unreadBytes());
+        var node = DelayingNode.of(localNode, executors);
+        var services = new Services(
+                node, limits, METRICS, List.of(new WatchService(watching, limits).definition()), executors::run);
+        var calls = new InProcessChannel();
+        var all = services.and(ConcurrencyServices.definitions(calls), node, METRICS);
+        calls.serve(all);
+        return new SimServices(localNode, executor, watching, all);
+    }
+}

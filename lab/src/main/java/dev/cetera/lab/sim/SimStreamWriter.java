@@ -1,0 +1,252 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.rpc.DirectConnection;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/// What a service sends on a [SimServerCall] past gRPC, as on a member's port. An event loop sees to it, in the
+/// order in which it was asked to. Events wait while their client has no room; they go before the end of the call,
+/// and are let go when the client has gone. Confined.
+final class SimStreamWriter implements DirectConnection {
+    /// The only one of its connection.
+    private static final int STREAM = 1;
+
+    /// Of a piece of a long answer, which is as short here as everything.
+    private static final int MOST_PIECE_BYTES = 4_000;
+
+    /// Of so many long answers one waits for a client that rests for a while: before it takes anything, or behind a
+    /// few small pieces.
+    private static final int ONCE_SLOW = 10;
+
+    private static final int SMALL_PIECE_BYTES = 100;
+
+    private static final long SLOWEST = 2 * EventQueue.SECOND;
+
+    /// What gRPC makes of a stream that is reset for taking too much.
+    private static final Status CUT_OFF = Status.RESOURCE_EXHAUSTED.withDescription("Bandwidth exhausted");
+
+    private final SimCall<?, ?> client;
+    private final SimServerCall<?, ?> call;
+    private final Random random;
+
+    /// Each turn of the event loop takes the first of them: so order is kept, however late one comes.
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+
+    /// What waits for room, in order.
+    private final ArrayDeque<Runnable> leaving = new ArrayDeque<>();
+
+    private @Nullable Pieces answer;
+    private boolean inUse;
+
+    SimStreamWriter(SimCall<?, ?> client, SimServerCall<?, ?> call) {
+        this.client = client;
+        this.call = call;
+        this.random = client.channel().random();
+    }
+
+    /// The event loop is another thread, and often done before the caller goes on.
+    private void onLoop(Runnable task) {
+        SimThread.here();
+        if (tasks.isEmpty() && random.nextInt(4) != 0) {
+            task.run();
+        } else {
+            tasks.add(task);
+            client.later(
+                    random.nextInt(500) * EventQueue.MICROSECOND,
+                    () -> tasks.remove().run());
+        }
+    }
+
+    // ---- the call ----
+
+    /// Whether events go this way: then gRPC knows nothing of the room for them.
+    boolean isInUse() {
+        return inUse;
+    }
+
+    /// There may be room again, and then there is for all that waits: gRPC's messages are not held back either.
+    void goOn() {
+        if (client.hasRoom()) {
+            clear();
+        }
+    }
+
+    /// Nothing waits any longer.
+    void clear() {
+        while (!leaving.isEmpty()) {
+            leaving.remove().run();
+        }
+    }
+
+    /// The client has gone, and the service knows.
+    void cancelled() {
+        clear();
+        if (answer != null) {
+            answer.drop();
+        }
+    }
+
+    // ---- the service ----
+
+    @Override
+    public int beginning() {
+        return call.isBeginning() ? STREAM : 0;
+    }
+
+    private void requireOpen(int stream) {
+        require(stream == STREAM, "a message is sent on no stream");
+        call.requireOpen();
+    }
+
+    @Override
+    public void pass(int stream, Frames messages, Runnable gone) {
+        onLoop(() -> {
+            requireOpen(stream);
+            inUse = true;
+            for (byte[] message : split(messages)) {
+                leaving.add(() -> client.sent(message));
+            }
+            leaving.add(gone);
+            if (call.isCancelled()) {
+                clear();
+            } else {
+                goOn();
+            }
+        });
+    }
+
+    private static List<byte[]> split(Frames messages) {
+        var all = new ByteArrayOutputStream();
+        messages.before().forEach(all::writeBytes);
+        all.write(messages.bytes(), 0, messages.length());
+        var in = ByteBuffer.wrap(all.toByteArray());
+        var parts = new ArrayList<byte[]>();
+        while (in.hasRemaining()) {
+            require(in.get() == 0, "a message is compressed");
+            int length = in.getInt();
+            require(length >= 0 && length <= in.remaining(), "a message is not as long as was said");
+            var part = new byte[length];
+            in.get(part);
+            parts.add(part);
+        }
+        require(parts.size() == messages.number(), "there are not as many messages as was said");
+        return parts;
+    }
+
+    private static void require(boolean holds, String complaint) {
+        if (!holds) {
+            throw new IllegalStateException(complaint);
+        }
+    }
+
+    @Override
+    public void after(Runnable what) {
+        onLoop(what);
+    }
+
+    @Override
+    public void together(Runnable sending) {
+        onLoop(sending);
+    }
+
+    @Override
+    public void send(int stream, int size, Source source) {
+        onLoop(() -> {
+            requireOpen(stream);
+            var pieces = new Pieces(size, source);
+            answer = pieces;
+            if (call.isCancelled()) {
+                pieces.drop();
+            } else {
+                client.later(0, pieces::goOn);
+            }
+        });
+    }
+
+    @Override
+    public void unsent(int change) {
+        SimThread.here();
+        client.unsent(change);
+    }
+
+    /// There always is room for one more answer.
+    @Override
+    public void whenRoom(ScheduledCall scheduledCall) {
+        scheduledCall.begin();
+    }
+
+    /// One answer. Its client gets it as the one message that it is.
+    private final class Pieces implements ChunkConsumer {
+        private final int size;
+        private final Source source;
+        private final ByteArrayOutputStream there = new ByteArrayOutputStream();
+
+        /// Pieces that the client still takes before it rests; below zero when it does not.
+        private int untilRest = random.nextInt(ONCE_SLOW) == 0 ? random.nextInt(3) : -1;
+
+        private boolean over;
+
+        Pieces(int size, Source source) {
+            this.size = size;
+            this.source = source;
+        }
+
+        void goOn() {
+            if (over) {
+                return;
+            }
+            if (untilRest-- == 0) {
+                client.later(random.nextLong(SLOWEST), this::goOn);
+            } else {
+                source.next(1 + random.nextInt(untilRest < 0 ? MOST_PIECE_BYTES : SMALL_PIECE_BYTES), this);
+            }
+        }
+
+        @Override
+        public void piece(byte[] piece, int length, boolean last) {
+            onLoop(() -> {
+                if (!over) {
+                    add(piece, length, last);
+                }
+            });
+        }
+
+        private void add(byte[] piece, int length, boolean last) {
+            there.write(piece, 0, length);
+            require(
+                    length > 0 && there.size() <= size && last == (there.size() == size),
+                    "a message is not as long as was said");
+            if (last) {
+                over = true;
+                client.sent(there.toByteArray());
+                source.sent();
+            } else {
+                goOn();
+            }
+        }
+
+        @Override
+        public void none() {
+            onLoop(() -> {
+                if (!over) {
+                    client.closed(CUT_OFF, new Metadata());
+                    call.cancelled();
+                }
+            });
+        }
+
+        void drop() {
+            if (!over) {
+                over = true;
+                source.dropped();
+            }
+        }
+    }
+}

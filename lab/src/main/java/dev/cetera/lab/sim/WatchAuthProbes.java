@@ -1,0 +1,307 @@
+package dev.cetera.lab.sim;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.node.Caller;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Those who watch with rights that end, one after the other, each for a while at one member: with a token that
+/// the log knows, or as nobody where it knows none. Nobody is told of a change that was made when he had lost the
+/// right to it, but he is told of that; and no member without a leader keeps who wants to be sent away then, nor
+/// sends him away when it has one. Where nothing changes, watchers are told that. Confined.
+final class WatchAuthProbes {
+    private static final int PAUSE_MILLIS = 1_000;
+
+    /// One in so many has seen enough each second.
+    private static final int PATIENCE = 15;
+
+    /// A member looks for its leader once in an election timeout, and sends clients away when there is none for the
+    /// third time. The news may take a second more where clients are reached slowly.
+    private static final long SENT_AWAY_WITHIN =
+            (4L * Host.ELECTION_TICKS * Host.TICK_MILLIS + 2_000) * EventQueue.MILLISECOND;
+
+    /// Whoever renews leases at such a member is told sooner: at the first tick after three election timeouts.
+    private static final long TOLD_WITHIN = 4L * Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND;
+
+    /// What a watcher is told at an interval may come later by a slow clock, a few turns and a slow client.
+    private static final long LATE = 1_500 * EventQueue.MILLISECOND;
+
+    private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
+
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> HAS_LEADER =
+            Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final EventQueue eventQueue;
+    private final Random random;
+    private final SimEndpoints simEndpoints;
+    private final List<Host> hosts;
+    private final ReferenceLog referenceLog;
+    private final long progressNanos;
+
+    /// Since when a host knows of no leader.
+    private final Map<Host, Long> leaderless = new HashMap<>();
+
+    /// When a host last came to know of a leader.
+    private final Map<Host, Long> ledSince = new HashMap<>();
+
+    private boolean over;
+
+    /// @param hosts         all there are, also later
+    /// @param progressNanos after which members tell a watcher how far they are
+    WatchAuthProbes(
+            EventQueue eventQueue,
+            Random random,
+            SimEndpoints simEndpoints,
+            List<Host> hosts,
+            ReferenceLog referenceLog,
+            long progressNanos) {
+        this.eventQueue = eventQueue;
+        this.random = random;
+        this.simEndpoints = simEndpoints;
+        this.hosts = hosts;
+        this.referenceLog = referenceLog;
+        this.progressNanos = progressNanos;
+    }
+
+    void begin() {
+        eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+            if (over) {
+                return;
+            }
+            var serving = hosts.stream().filter(host -> host.services() != null).toList();
+            if (serving.isEmpty()) {
+                begin();
+            } else {
+                new ProbeWatcher(serving.get(random.nextInt(serving.size()))).watch();
+            }
+        });
+    }
+
+    /// A member has done something.
+    void look(Host host) {
+        if (host.engine().status().leader() != 0) {
+            if (leaderless.remove(host) != null) {
+                ledSince.put(host, eventQueue.now());
+            }
+        } else if (leaderless.putIfAbsent(host, eventQueue.now()) == null) {
+            awaitNews(host);
+        }
+    }
+
+    /// As a stream does by which leases are renewed.
+    private void awaitNews(Host host) {
+        int life = host.life();
+        long since = eventQueue.now();
+        var told = new AtomicBoolean();
+        Runnable news = () -> told.set(true);
+        host.desk().whenLeaderless(news);
+        eventQueue.in(TOLD_WITHIN, () -> {
+            if (host.life() == life) {
+                host.desk().notWhenLeaderless(news);
+            }
+            boolean hadLeader = leaderless.getOrDefault(host, eventQueue.now()) != since;
+            boolean hasAnExcuse = host.life() != life || host.awakeSince() > since;
+            ReferenceLog.check(
+                    told.get() || hadLeader || hasAnExcuse,
+                    () -> host + " does not tell those who renew leases that it has no leader");
+        });
+    }
+
+    /// Has every member watched by somebody who wants to hear now and then that he has missed nothing. Only for
+    /// when nobody writes: a member says nothing to a watcher that it is just reading the past to.
+    void watchNothing() {
+        for (var host : hosts) {
+            if (host.services() != null) {
+                new IdleWatcher(host).watch();
+            }
+        }
+    }
+
+    void end() {
+        over = true;
+    }
+
+    private static WatchRequest creation(WatchCreateRequest.Builder watch) {
+        return WatchRequest.newBuilder().setCreateRequest(watch).build();
+    }
+
+    private final class IdleWatcher extends ClientCall.Listener<WatchResponse> {
+        private final Host host;
+        private boolean told;
+
+        IdleWatcher(Host host) {
+            this.host = host;
+        }
+
+        void watch() {
+            var way = simEndpoints.to(host);
+            int broken = way.broken();
+            var call = way.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+            call.start(this, new Metadata());
+            call.request(Integer.MAX_VALUE);
+            call.sendMessage(creation(
+                    WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setProgressNotify(true)));
+            eventQueue.in(
+                    progressNanos + LATE,
+                    () -> ReferenceLog.check(
+                            told || way.broken() != broken,
+                            () -> host + " does not say how far it is to those who watch in vain"));
+        }
+
+        @Override
+        public void onMessage(WatchResponse response) {
+            told |= !response.getCreated() || response.getCanceled();
+        }
+    }
+
+    private final class ProbeWatcher extends ClientCall.Listener<WatchResponse> {
+        private final Host host;
+        private final int life;
+        private final SimChannel way;
+
+        /// Calls that had broken on the way before this one was made.
+        private final int broken;
+
+        private final ClientCall<WatchRequest, WatchResponse> call;
+        private final long begun = eventQueue.now();
+
+        /// When anything last came from the member.
+        private long told = begun;
+
+        private String user = "";
+        private ByteString key = ALL;
+        private ByteString end = ALL;
+        private boolean watches;
+
+        /// Since when the member knows that this one may not watch.
+        private long deniedSince = Long.MAX_VALUE;
+
+        private boolean closed;
+
+        ProbeWatcher(Host host) {
+            this.host = host;
+            this.life = host.life();
+            this.way = simEndpoints.to(host);
+            this.broken = way.broken();
+            this.call = way.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        }
+
+        void watch() {
+            var headers = new Metadata();
+            headers.put(HAS_LEADER, "true");
+            var tokens = List.copyOf(referenceLog.tokens().entrySet());
+            if (!tokens.isEmpty()) {
+                var one = tokens.get(random.nextInt(tokens.size()));
+                headers.put(TOKEN, one.getKey());
+                user = one.getValue();
+                chooseRange();
+            }
+            call.start(this, headers);
+            call.request(Integer.MAX_VALUE);
+            call.sendMessage(
+                    creation(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(end)));
+            stay();
+        }
+
+        /// What was granted to somebody, often to this one.
+        private void chooseRange() {
+            var granted = referenceLog.access().roles().values().stream()
+                    .flatMap(List::stream)
+                    .toList();
+            if (!granted.isEmpty()) {
+                var permission = granted.get(random.nextInt(granted.size()));
+                key = permission.getKey();
+                end = permission.getRangeEnd();
+            }
+        }
+
+        private void stay() {
+            eventQueue.in(EventQueue.SECOND, () -> {
+                if (closed) {
+                    return;
+                }
+                requireLeader();
+                requireEnd();
+                boolean waits = leaderless.containsKey(host) && host.life() == life;
+                if (over || (!waits && random.nextInt(PATIENCE) == 0)) {
+                    call.cancel("seen enough", null);
+                } else {
+                    stay();
+                }
+            });
+        }
+
+        private void requireLeader() {
+            // The news comes behind all events that wait for a slow client.
+            long since = Math.max(leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.awakeSince()));
+            ReferenceLog.check(
+                    !isHeard() || eventQueue.now() - since < SENT_AWAY_WITHIN,
+                    () -> host + " keeps clients who need a leader, and has been without a leader for long");
+        }
+
+        private boolean isHeard() {
+            return host.life() == life && way.broken() == broken;
+        }
+
+        /// A member looks at all watches again when it knows of other rights. The news takes no longer than that
+        /// of a lost leader.
+        private void requireEnd() {
+            if (!watches || !isHeard()) {
+                return;
+            }
+            var caller = user.isEmpty() ? new Caller.Anonymous() : new Caller.User(user);
+            boolean may = host.desk().as(caller).mayWatch(key.toByteArray(), end.toByteArray()) == null;
+            deniedSince = may ? Long.MAX_VALUE : Math.min(deniedSince, eventQueue.now());
+            long since = Math.max(deniedSince, Math.max(told, host.awakeSince()));
+            ReferenceLog.check(
+                    eventQueue.now() - since < SENT_AWAY_WITHIN,
+                    () -> host + " does not tell '" + user + "' that he may not watch any more");
+        }
+
+        @Override
+        public void onMessage(WatchResponse response) {
+            told = eventQueue.now();
+            watches |= response.getCreated();
+            for (var event : response.getEventsList()) {
+                long revision = event.getKv().getModRevision();
+                ReferenceLog.check(
+                        referenceLog.mayHaveWatched(revision, user, key, end),
+                        () -> "'" + user + "' was told of revision " + revision + " by " + host
+                                + ", and had no right to it any more");
+            }
+            if (response.getCanceled()) {
+                call.cancel("there is nothing to see", null);
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            closed = true;
+            if (Refusal.NO_LEADER.text().equals(status.getDescription())) {
+                requireLoss();
+            }
+            begin();
+        }
+
+        /// However late the news: the member was without a leader at some time since this one came.
+        private void requireLoss() {
+            boolean wasLost = leaderless.containsKey(host) || ledSince.getOrDefault(host, 0L) >= begun;
+            ReferenceLog.check(
+                    wasLost || host.life() != life,
+                    () -> host + " sends clients away who need a leader, and has had one all the time");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package dev.cetera.lab.workload;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.lab.history.Outcome;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/// Renews a lease over a stream again and again, one renewal after the answer to the other, and stops after a
+/// while: the lease ends then, unless others renew it. When a stream breaks or falls silent, it goes on
+/// through another one.
+final class KeepAliveClient {
+    private static final DurationRange BETWEEN_RENEWALS = DurationRange.ofMillis(50, 3_000);
+    private static final int RENEWALS = 8;
+
+    /// One in so many asks more often, and for longer than a member takes requests before it looks whether their
+    /// answers were taken.
+    private static final int ONCE_EAGER = 6;
+
+    private static final DurationRange BETWEEN_EAGER_RENEWALS = DurationRange.ofMillis(50, 500);
+    private static final int EAGER_RENEWALS = 40;
+
+    private final WorkloadContext context;
+    private final Workload.Plan plan;
+    private final LeaseKeepAliveRequest request;
+    private final int number;
+    private final Runnable whenDone;
+    private final DurationRange between;
+    private int left;
+    private @Nullable Stream stream;
+
+    KeepAliveClient(WorkloadContext context, Workload.Plan plan, long lease, Runnable whenDone) {
+        this.context = context;
+        this.plan = plan;
+        this.request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+        this.number = context.recorder().newClient();
+        boolean eager = context.once(ONCE_EAGER);
+        this.between = eager ? BETWEEN_EAGER_RENEWALS : BETWEEN_RENEWALS;
+        this.left = 1 + context.random().nextInt(eager ? EAGER_RENEWALS : RENEWALS);
+        this.whenDone = whenDone;
+    }
+
+    void begin() {
+        goOn(new DurationRange(0, 0));
+    }
+
+    private void goOn(DurationRange pause) {
+        context.stage().in(pause.any(context.random()), this::next);
+    }
+
+    private void next() {
+        if (plan.isOver() || left == 0) {
+            if (stream != null) {
+                stream.leave();
+            }
+            whenDone.run();
+            return;
+        }
+        var current = stream;
+        if (current == null) {
+            var endpoint = context.doors().any(context.random());
+            if (endpoint == null) {
+                goOn(WorkloadContext.AFTER_FAILURE);
+                return;
+            }
+            current = new Stream(endpoint);
+            stream = current;
+            current.open();
+        }
+        left--;
+        current.renew();
+    }
+
+    /// What came of a renewal.
+    private void done(Recorder.Entry renewal, Outcome outcome) {
+        context.recorder().ended(renewal, outcome);
+        if (outcome instanceof Outcome.Answered(Message response)) {
+            context.lore().hear(request, response);
+            if (response instanceof LeaseKeepAliveResponse told && told.getTTL() <= 0) {
+                // The lease is no more. Asking once again must not bring it back.
+                left = Math.min(left, 1);
+            }
+            goOn(between);
+        } else {
+            goOn(WorkloadContext.AFTER_FAILURE);
+        }
+    }
+
+    private final class Stream extends ClientCall.Listener<LeaseKeepAliveResponse> {
+        private final Endpoint endpoint;
+        private final ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
+        private Recorder.@Nullable Entry renewal;
+        private boolean asksNoMore;
+        private boolean closed;
+
+        Stream(Endpoint endpoint) {
+            this.endpoint = endpoint;
+            this.call = endpoint.channel().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        }
+
+        void open() {
+            call.start(this, UnaryCall.headers(context.leader()));
+            if (!closed) {
+                call.request(Integer.MAX_VALUE);
+            }
+        }
+
+        void renew() {
+            var asked = context.recorder().called(number, endpoint.member(), request);
+            if (closed) {
+                done(asked, new Outcome.Unknown("the stream broke at once"));
+                return;
+            }
+            renewal = asked;
+            call.sendMessage(request);
+            if (left == 0 && context.once(2)) {
+                asksNoMore = true; // and is answered all the same
+                call.halfClose();
+            }
+            context.stage().in(context.profile().patience().any(context.random()), () -> {
+                if (renewal == asked) {
+                    close();
+                    call.cancel("the client has lost its patience", null);
+                    end(new Outcome.Unknown("given up"));
+                }
+            });
+        }
+
+        /// There are no more renewals.
+        void leave() {
+            if (!closed) {
+                close();
+                if (!asksNoMore && context.once(2)) {
+                    call.halfClose();
+                } else {
+                    call.cancel("the client does not need the lease any more", null);
+                }
+            }
+        }
+
+        private void close() {
+            closed = true;
+            stream = null;
+        }
+
+        private void end(Outcome outcome) {
+            var ended = renewal;
+            renewal = null;
+            if (ended != null) {
+                done(ended, outcome);
+            }
+        }
+
+        @Override
+        public void onMessage(LeaseKeepAliveResponse response) {
+            if (!closed) {
+                end(new Outcome.Answered(response));
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (!closed) {
+                close();
+                end(ErrorClassifier.of(request, status));
+            }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package dev.cetera.lab.workload;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthUserListRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.lab.history.Outcome;
+import io.grpc.MethodDescriptor;
+import java.util.function.Consumer;
+
+/// A user whose rights change: asks for keys that it may or may not have, and now and then for what is root's,
+/// with a token, an old one, or none. It gets its tokens by the right password, and tries others. Confined.
+final class RestrictedUser {
+    private final WorkloadContext context;
+    private final Workload.Plan plan;
+    private final Endpoints endpoints;
+    private final Administrator administrator;
+    private final String user;
+    private final int number;
+    private String token = "";
+
+    /// @param endpoints without root's pass
+    RestrictedUser(
+            WorkloadContext context,
+            Workload.Plan plan,
+            Endpoints endpoints,
+            Administrator administrator,
+            String user) {
+        this.context = context;
+        this.plan = plan;
+        this.endpoints = endpoints;
+        this.administrator = administrator;
+        this.user = user;
+        this.number = context.recorder().newClient();
+    }
+
+    void begin() {
+        pause(context.profile().pause());
+    }
+
+    private void pause(DurationRange length) {
+        context.stage().in(length.any(context.random()), this::next);
+    }
+
+    private void next() {
+        if (plan.isOver()) {
+            return;
+        }
+        var endpoint = endpoints.any(context.random());
+        if (endpoint == null) {
+            pause(WorkloadContext.AFTER_FAILURE);
+        } else if (context.once(token.isEmpty() ? 2 : 20)) {
+            authenticate(endpoint);
+        } else {
+            act(endpoint);
+        }
+    }
+
+    private void authenticate(Endpoint endpoint) {
+        var request = AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(context.once(4) ? "a guess" : administrator.password(user))
+                .build();
+        ask(endpoint, "", "", AuthGrpc.getAuthenticateMethod(), request, outcome -> {
+            if (outcome instanceof Outcome.Answered(AuthenticateResponse response)) {
+                token = response.getToken();
+            }
+            goOn(outcome);
+        });
+    }
+
+    private void act(Endpoint endpoint) {
+        var requests = plan.requests();
+        switch (context.random().nextInt(10)) {
+            case 0, 1 -> ask(endpoint, KVGrpc.getPutMethod(), requests.put());
+            case 2 -> ask(endpoint, KVGrpc.getDeleteRangeMethod(), requests.delete());
+            case 3, 4 -> ask(endpoint, KVGrpc.getTxnMethod(), plan.txns().next());
+            case 5 -> ask(endpoint, MaintenanceGrpc.getHashKVMethod(), requests.hash());
+            case 6 -> ask(endpoint, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
+            default -> ask(endpoint, KVGrpc.getRangeMethod(), requests.range());
+        }
+    }
+
+    private <Q extends Message, A extends Message> void ask(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
+        ask(to, token.isEmpty() ? "" : user, token, method, request, outcome -> {
+            if (outcome instanceof Outcome.Refused refused && refused.text().equals(Refusal.INVALID_TOKEN.text())) {
+                token = "";
+            }
+            goOn(outcome);
+        });
+    }
+
+    private <Q extends Message, A extends Message> void ask(
+            Endpoint to, String as, String shown, MethodDescriptor<Q, A> method, Q request, Consumer<Outcome> then) {
+        var entry = context.recorder().called(number, as, to.member(), request);
+        var headers = UnaryCall.headers(context.leader(), shown);
+        var unaryCall = UnaryCall.<Q, A>begin(to.channel(), method, headers, request, _ -> {}, outcome -> {
+            context.recorder().ended(entry, outcome);
+            then.accept(outcome);
+        });
+        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
+    }
+
+    private void goOn(Outcome outcome) {
+        pause(outcome instanceof Outcome.Answered ? context.profile().pause() : WorkloadContext.AFTER_FAILURE);
+    }
+}

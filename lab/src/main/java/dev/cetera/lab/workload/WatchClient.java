@@ -1,0 +1,344 @@
+package dev.cetera.lab.workload;
+
+import dev.cetera.api.etcdserverpb.WatchCancelRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest.FilterType;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchProgressRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A client with several watches, all on one stream at a time. It ends watches and begins others, asks how far
+/// they are, reads slowly for a while, and goes to another member - when it likes, and when its stream breaks.
+final class WatchClient {
+    private static final DurationRange BETWEEN_WHIMS = DurationRange.ofMillis(50, 3_000);
+    private static final DurationRange LAG = DurationRange.ofMillis(20, 1_000);
+
+    /// At the end, when nothing more is to come: how often to ask how far all are, and how many questions may stay
+    /// unanswered before going elsewhere. For some seconds a member may be silent that reads a long past, in which
+    /// nothing concerns anybody here.
+    private static final long LAST_QUESTIONS_NANOS = 300_000_000;
+
+    private static final int MOST_UNANSWERED = 100;
+
+    private final WorkloadContext context;
+    private final Workload.Plan plan;
+    private final int size;
+    private final Mode mode;
+    private final List<WatchState> watches = new ArrayList<>();
+    private @Nullable Stream stream;
+    private boolean slow;
+
+    /// What a line is for.
+    enum Mode {
+        /// Watches of all sorts.
+        VARIED,
+        /// One watch of everything that ever happens, read at once and not ended by the client: whoever judges
+        /// the history needs not guess so much.
+        WITNESS
+    }
+
+    WatchClient(WorkloadContext context, Workload.Plan plan, int size, Mode mode) {
+        this.context = context;
+        this.plan = plan;
+        this.size = size;
+        this.mode = mode;
+    }
+
+    void begin() {
+        fill();
+        connect();
+        context.stage().in(BETWEEN_WHIMS.any(context.random()), this::whim);
+    }
+
+    /// Every watch that was not ended runs, and - as far as can be known - has been told of everything.
+    boolean isSettled() {
+        return watches.stream().allMatch(watch -> watch.isEnded() || isSettled(watch));
+    }
+
+    private boolean isSettled(WatchState watch) {
+        return switch (context.profile().progress()) {
+            case BOOKMARK -> watch.knows(context.lore().newest());
+            case RUMOUR -> watch.isRunning();
+        };
+    }
+
+    // ---- streams ----
+
+    private void connect() {
+        var endpoint = context.doors().any(context.random());
+        if (endpoint == null) {
+            context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::connect);
+            return;
+        }
+        var opened = new Stream(endpoint);
+        stream = opened;
+        opened.open();
+        for (var watch : List.copyOf(watches)) {
+            if (stream == opened) {
+                opened.create(watch);
+            }
+        }
+    }
+
+    /// The stream is gone; those that go on do so on the next.
+    private void disconnected() {
+        stream = null;
+        watches.forEach(WatchState::broken);
+        watches.removeIf(WatchState::isEnded);
+        fill();
+        context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::connect);
+    }
+
+    /// Begins watches for those that have ended.
+    private void fill() {
+        while (!plan.isOver() && watches.size() < size) {
+            var wanted = switch (mode) {
+                case VARIED -> something();
+                case WITNESS -> everything();
+            };
+            var watch = new WatchState(context.recorder(), wanted);
+            watches.add(watch);
+            if (stream != null) {
+                stream.create(watch);
+            }
+        }
+    }
+
+    // ---- what it likes ----
+
+    private void whim() {
+        if (plan.isOver()) {
+            context.stage().in(LAST_QUESTIONS_NANOS, this::whim);
+            slow = false;
+            askForTheRest();
+            return;
+        }
+        context.stage().in(BETWEEN_WHIMS.any(context.random()), this::whim);
+        var current = stream;
+        if (current == null) {
+            return;
+        }
+        int whim = context.random().nextInt(12);
+        if (mode == Mode.WITNESS) {
+            followCalmly(current, whim);
+        } else {
+            follow(current, whim);
+        }
+    }
+
+    private void follow(Stream current, int whim) {
+        switch (whim) {
+            case 0, 1, 2 -> current.cancel(watches.get(context.random().nextInt(watches.size())));
+            case 3, 4, 5, 6 -> current.askForProgress();
+            case 7, 8 -> slow = !slow;
+            case 9 -> current.drop();
+            default -> {}
+        }
+    }
+
+    private static void followCalmly(Stream current, int whim) {
+        if (whim == 0) {
+            current.drop();
+        } else {
+            current.askForProgress();
+        }
+    }
+
+    /// Whoever has only watches that wait for the future is not answered, and is settled: it does not ask.
+    private void askForTheRest() {
+        if (stream != null && !isSettled()) {
+            if (stream.unanswered == MOST_UNANSWERED) {
+                plan.silent(stream.endpoint.member());
+                stream.drop();
+            } else {
+                stream.unanswered++;
+                stream.askForProgress();
+            }
+        }
+    }
+
+    /// From the first revision on, or the first that there still is.
+    private WatchCreateRequest everything() {
+        return WatchCreateRequest.newBuilder()
+                .setKey(Keyspace.OPEN)
+                .setRangeEnd(Keyspace.OPEN)
+                .setPrevKv(true)
+                .setStartRevision(Math.max(1, context.lore().compacted()))
+                .build();
+    }
+
+    private WatchCreateRequest something() {
+        var random = context.random();
+        var observedState = context.lore();
+        var range = context.once(30) ? plan.keys().nothing() : plan.keys().any();
+        var wanted = WatchCreateRequest.newBuilder()
+                .setKey(range.key())
+                .setRangeEnd(range.end())
+                .setPrevKv(context.once(2))
+                .setProgressNotify(context.once(2))
+                .setFragment(context.once(3))
+                .setStartRevision(
+                        switch (random.nextInt(8)) {
+                            case 0, 1, 2 -> 0;
+                            case 3, 4, 5 -> observedState.past();
+                            case 6 -> observedState.future();
+                            default -> observedState.someRevision();
+                        });
+        if (context.once(8)) {
+            wanted.addFilters(context.once(2) ? FilterType.NOPUT : FilterType.NODELETE);
+        }
+        return wanted.build();
+    }
+
+    /// One stream, read by hand: a response at a time, and the next one when it is wanted.
+    private final class Stream extends ClientCall.Listener<WatchResponse> {
+        private final Endpoint endpoint;
+        private final ClientCall<WatchRequest, WatchResponse> call;
+
+        /// Asked for and not there yet, in the order in which they will be.
+        private final Deque<WatchState> awaited = new ArrayDeque<>();
+
+        /// All that were ever there, even those that have ended: what comes for these is told, too.
+        private final Map<Long, WatchState> byId = new TreeMap<>();
+
+        private long heard;
+
+        /// Questions since anything was heard, of those that are asked at the end.
+        private int unanswered;
+
+        private long ids;
+        private boolean closed;
+
+        Stream(Endpoint endpoint) {
+            this.endpoint = endpoint;
+            this.call = endpoint.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        }
+
+        void open() {
+            call.start(this, UnaryCall.headers(context.leader()));
+            if (!closed) {
+                call.request(1);
+            }
+        }
+
+        /// Ends it from this side.
+        void drop() {
+            close();
+            call.cancel("the client looks elsewhere", null);
+        }
+
+        private void close() {
+            closed = true;
+            disconnected();
+        }
+
+        // ---- requests ----
+
+        void create(WatchState watch) {
+            // Members of etcd 3.3 choose all ids themselves.
+            long id = context.once(6) ? 100 + ids++ : 0;
+            awaited.add(watch);
+            send(WatchRequest.newBuilder().setCreateRequest(watch.ask(endpoint.member(), id)));
+        }
+
+        void cancel(WatchState watch) {
+            if (watch.isRunning()) {
+                watch.leave();
+                send(WatchRequest.newBuilder()
+                        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watch.id())));
+            }
+        }
+
+        void askForProgress() {
+            send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+        }
+
+        private void send(WatchRequest.Builder request) {
+            if (!closed) {
+                call.sendMessage(request.build());
+            }
+        }
+
+        // ---- responses ----
+
+        @Override
+        public void onMessage(WatchResponse response) {
+            if (closed) {
+                return;
+            }
+            heard = context.stage().now();
+            unanswered = 0;
+            if (response.getCreated() && RootToken.isDenial(response.getCancelReason())) {
+                plan.told(response.getCancelReason());
+                drop();
+                return;
+            }
+            context.lore().hear(WatchRequest.getDefaultInstance(), response);
+            take(response);
+            if (slow) {
+                context.stage().in(LAG.any(context.random()), this::readOn);
+            } else {
+                readOn();
+            }
+        }
+
+        private void readOn() {
+            if (!closed) {
+                call.request(1);
+            }
+        }
+
+        private void take(WatchResponse response) {
+            if (response.getCreated()) {
+                var watch = awaited.poll();
+                if (watch == null) {
+                    context.recorder().stray(endpoint.member(), response);
+                    return;
+                }
+                watch.told(heard, response);
+                if (!response.getCanceled()) {
+                    byId.put(response.getWatchId(), watch);
+                }
+            } else if (response.getWatchId() == -1 && !response.getCanceled()) {
+                progress(response);
+                return;
+            } else {
+                var watch = byId.get(response.getWatchId());
+                if (watch == null) {
+                    context.recorder().stray(endpoint.member(), response);
+                    return;
+                }
+                watch.told(heard, response);
+            }
+            if (watches.removeIf(WatchState::isEnded)) {
+                fill();
+            }
+        }
+
+        /// All watches of the stream are this far.
+        private void progress(WatchResponse response) {
+            if (context.profile().progress() == Profile.Progress.BOOKMARK) {
+                byId.values().stream().filter(WatchState::isRunning).forEach(watch -> watch.told(heard, response));
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (!closed) {
+                close();
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.cetera.lab.workload;
+
+import java.util.Random;
+import java.util.function.Supplier;
+
+/// What all clients of a workload share.
+///
+/// @param now what they do at present
+record WorkloadContext(
+        Scheduler stage, Endpoints doors, Supplier<Profile> now, Random random, ObservedState lore, Recorder recorder) {
+    /// Nobody asks again at once where it was just turned away.
+    static final DurationRange AFTER_FAILURE = DurationRange.ofMillis(10, 300);
+
+    Profile profile() {
+        return now.get();
+    }
+
+    /// True once in `of` times.
+    boolean once(int of) {
+        return random.nextInt(of) == 0;
+    }
+
+    /// Some calls want to be refused at once by a member without a leader.
+    UnaryCall.Leader leader() {
+        return once(4) ? UnaryCall.Leader.REQUIRED : UnaryCall.Leader.WAITED_FOR;
+    }
+}

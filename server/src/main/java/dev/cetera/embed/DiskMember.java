@@ -1,0 +1,181 @@
+package dev.cetera.embed;
+
+import dev.cetera.bolt.ShrinkPolicy;
+import dev.cetera.config.Config;
+import dev.cetera.config.Config.TickAdvance;
+import dev.cetera.config.Url;
+import dev.cetera.disk.Reclaimer;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.mvcc.ChangeListener;
+import dev.cetera.mvcc.Changes;
+import dev.cetera.node.Node;
+import dev.cetera.node.RemovedException;
+import dev.cetera.node.runtime.MemberRuntime;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.watch.WatchContext;
+import dev.cetera.rpc.watch.WatchFeed;
+import dev.cetera.rpc.watch.WatchLoop;
+import dev.cetera.rpc.watch.WatchService;
+import dev.cetera.token.SimpleTokenProvider;
+import dev.cetera.token.TokenOptions;
+import dev.cetera.watch.EventRing;
+import dev.cetera.watch.WatchLimits;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+
+/// A member on the real disk with its watch service. Shared.
+final class DiskMember implements NodeFactory.Running {
+    private static final Log LOG = Log.of("auth");
+    private static final Log FILE_LOG = Log.of("pkg/fileutil");
+
+    private final MemberRuntime member;
+    private final WatchLoop watches;
+    private final RpcLimits limits;
+    private final Reclaimer reclaimer;
+
+    private DiskMember(MemberRuntime member, WatchLoop watches, RpcLimits limits, Reclaimer reclaimer) {
+        this.reclaimer = reclaimer;
+        this.member = member;
+        this.watches = watches;
+        this.limits = limits;
+    }
+
+    static DiskMember start(Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
+            throws IOException {
+        var counting = new PrometheusNodeMetrics(metrics);
+        var feed = new WatchFeed();
+        var changed = new ChangeListener() {
+            @Override
+            public void accept(Changes changes) {
+                counting.count(changes);
+                feed.accept(changes);
+            }
+
+            @Override
+            public void restart(long revision) {
+                feed.restart(revision);
+            }
+        };
+        var security = config.security();
+        var tokenProvider = TokenOptions.tokens(security.token(), security.tokenSeconds(), TimeSource.system()::nanos);
+        if (tokenProvider instanceof SimpleTokenProvider) {
+            LOG.warning("simple token is not cryptographically signed");
+        }
+        long seed = ThreadLocalRandom.current().nextLong();
+        var around = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
+                .withTokens(tokenProvider)
+                .withMeters(counting)
+                .withRemoved(() -> end.accept(new RemovedException()));
+        var settings = memberConfig(config);
+        var reclaimer = new Reclaimer(
+                why -> FILE_LOG.warning("failed to give back the space of a deleted file (" + why.getMessage() + ")"));
+        MemberRuntime member = null;
+        boolean started = false;
+        try {
+            member = MemberRuntime.start(reclaimer.disk(), settings, changed, around);
+            var limits =
+                    new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
+            var watches = watches(member, feed, config, limits);
+            counting.follow(member, watches, settings);
+            started = true;
+            return new DiskMember(member, watches, limits, reclaimer);
+        } finally {
+            if (!started) {
+                reclaimer.close();
+                if (member != null) {
+                    member.close();
+                }
+            }
+        }
+    }
+
+    private static WatchLoop watches(MemberRuntime member, WatchFeed feed, Config config, RpcLimits limits) {
+        var who = WatchContext.of(member.node());
+        var watches = new WatchLoop(
+                around -> feed.join(
+                        member.store(),
+                        EventRing::new,
+                        who,
+                        WatchLimits.DEFAULTS
+                                .withResponseBytes(limits.maxMessageBytes())
+                                .withProgressIntervalNanos(config.progressIntervalNanos()),
+                        config.raft().electionMillis() * 1_000_000,
+                        around),
+                member::fail);
+        watches.start();
+        return watches;
+    }
+
+    private static MemberConfig memberConfig(Config config) {
+        var raft = config.raft();
+        var walDir = config.walDir();
+        return new MemberConfig(
+                config.name(),
+                Path.of(config.dataDir()),
+                walDir == null ? null : Path.of(walDir),
+                config.addresses().advertiseClient().stream().map(Url::toString).toList(),
+                config.addresses().advertisePeer().stream().map(Url::toString).toList(),
+                config.bootstrap().initialCluster(),
+                config.bootstrap().token(),
+                Math.toIntExact(raft.heartbeatMillis()),
+                Math.toIntExact(raft.electionMillis() / raft.heartbeatMillis()),
+                raft.tickAdvance() == TickAdvance.FAST_FORWARD,
+                raft.snapshotCount(),
+                Math.clamp(raft.maxSnapshotFiles(), 0, Integer.MAX_VALUE),
+                Math.clamp(raft.maxWalFiles(), 0, Integer.MAX_VALUE),
+                config.limits().quotaBytes(),
+                config.limits().maxRequestBytes(),
+                config.clustering(),
+                config.retention(),
+                switch (config.freeSpace()) {
+                    case GIVEN_BACK -> ShrinkPolicy.DEFAULTS;
+                    case KEPT -> ShrinkPolicy.NEVER;
+                });
+    }
+
+    @Override
+    public Node node() {
+        return member.node();
+    }
+
+    @Override
+    public RaftReceiver inbound() {
+        return member.inbound();
+    }
+
+    @Override
+    public List<ServerServiceDefinition> services() {
+        return List.of(new WatchService(watches.turns(), limits).definition());
+    }
+
+    @Override
+    public CompletableFuture<Void> ready() {
+        return member.published();
+    }
+
+    @Override
+    public void handOver() throws InterruptedException {
+        member.handOver();
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
+        // First: a member that has failed may close a file of which nobody knows whether it still has its name.
+        reclaimer.close();
+        try {
+            watches.stop();
+        } finally {
+            member.close();
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package dev.cetera.embed;
+
+import dev.cetera.metrics.Metrics;
+import dev.cetera.mvcc.Changes;
+import dev.cetera.mvcc.Event;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeQuery;
+import dev.cetera.mvcc.RangeResult;
+import dev.cetera.mvcc.Store;
+import dev.cetera.node.runtime.MemberRuntime;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.rpc.watch.WatchLoop;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/// What a member does and how it stands, on the metrics. Shared.
+record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
+    private static final RangeQuery NUMBER_OF_KEYS =
+            RangeQuery.between(new byte[1], new byte[1]).countOnly();
+
+    /// What an entry has changed.
+    void count(Changes changes) {
+        if (changes.events().size() > 1) {
+            metrics.mvcc.txns.increment();
+        }
+        for (var event : changes.events()) {
+            if (event.type() == Event.Type.PUT) {
+                metrics.mvcc.puts.increment();
+                metrics.mvcc.putBytes.add(event.kv().contentBytes());
+            } else {
+                metrics.mvcc.deletes.increment();
+            }
+        }
+    }
+
+    /// Figures that are asked for when somebody looks.
+    void follow(MemberRuntime member, WatchLoop watches, MemberConfig config) {
+        metrics.server.proposalsCommitted.follow(() -> member.figures().committed());
+        metrics.server.proposalsApplied.follow(() -> member.figures().applied());
+        metrics.server.proposalsPending.follow(() -> member.figures().pending());
+        metrics.server.quotaBytes.set((double) config.shownQuotaBytes());
+        metrics.disk.walWriteBytes.follow(() -> member.figures().walBytes());
+        metrics.mvcc.backendBytes.follow(() -> member.backend().size());
+        metrics.mvcc.backendBytesInUse.follow(() -> member.backend().sizeInUse());
+        metrics.mvcc.compactRevision.follow(() -> member.store().view().compactRevision());
+        metrics.mvcc.keys.follow(() -> keys(member.store()));
+        metrics.mvcc.watchStreams.follow(() -> watches.turns().counters().streams());
+        metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
+        metrics.mvcc.events.follow(() -> watches.turns().counters().events());
+        metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
+    }
+
+    /// The index knows their number without looking at each.
+    private static double keys(Store store) {
+        try {
+            return store.range(NUMBER_OF_KEYS) instanceof Outcome.Done<RangeResult>(var found)
+                    ? found.count()
+                    : Double.NaN;
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
+
+    @Override
+    public void walSynced(long nanos) {
+        metrics.disk.walSync.observeNanos(nanos);
+    }
+
+    @Override
+    public void backendCommitted(long nanos) {
+        metrics.disk.backendCommit.observeNanos(nanos);
+    }
+
+    @Override
+    public void snapshotSaved(long encodingNanos, long nanos) {
+        metrics.disk.snapshotMarshal.observeNanos(encodingNanos);
+        metrics.disk.snapshotSave.observeNanos(nanos);
+    }
+
+    @Override
+    public void databaseReceived(long syncNanos, long nanos) {
+        metrics.disk.receivedSnapshotSync.observeNanos(syncNanos);
+        metrics.disk.receivedSnapshotSave.observeNanos(nanos);
+    }
+
+    @Override
+    public void defragmented(long nanos) {
+        metrics.disk.backendDefrag.observeNanos(nanos);
+    }
+
+    @Override
+    public void hashed(long nanos) {
+        metrics.mvcc.hash.observeNanos(nanos);
+    }
+
+    @Override
+    public void hashedKeys(long nanos) {
+        metrics.mvcc.hashRevision.observeNanos(nanos);
+    }
+
+    @Override
+    public void legacyWritten() {
+        metrics.server.legacySets.increment();
+    }
+
+    @Override
+    public void ranged() {
+        metrics.mvcc.ranges.increment();
+    }
+
+    @Override
+    public void transacted(int ranges) {
+        metrics.mvcc.ranges.add(ranges);
+        if (ranges > 1) {
+            metrics.mvcc.txns.increment();
+        }
+    }
+
+    @Override
+    public void requestSlow() {
+        metrics.server.slowApply.increment();
+    }
+
+    @Override
+    public void indexCompacted(long nanos) {
+        metrics.mvcc.indexCompactionPause.observeNanos(nanos);
+    }
+
+    @Override
+    public void compactionPaused(long nanos) {
+        metrics.mvcc.compactionPause.observeNanos(nanos);
+    }
+
+    @Override
+    public void compacted(long keys, long nanos) {
+        metrics.mvcc.compactedKeys.add(keys);
+        metrics.mvcc.compactionTotal.observeNanos(nanos);
+    }
+
+    @Override
+    public void leaderChanged() {
+        metrics.server.leaderChanges.increment();
+    }
+
+    @Override
+    public void proposalFailed() {
+        metrics.server.proposalsFailed.increment();
+    }
+
+    @Override
+    public void heartbeatLate() {
+        metrics.server.heartbeatSendFailures.increment();
+    }
+
+    @Override
+    public void installing(boolean underWay) {
+        metrics.server.snapshotApplyInProgress.set(underWay ? 1 : 0);
+    }
+
+    @Override
+    public void readIndexSlow() {
+        metrics.server.slowReadIndex.increment();
+    }
+
+    @Override
+    public void readIndexFailed() {
+        metrics.server.readIndexFailed.increment();
+    }
+
+    @Override
+    public void leaseExpired() {
+        metrics.server.leaseExpired.increment();
+    }
+}

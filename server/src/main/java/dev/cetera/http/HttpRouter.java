@@ -1,0 +1,73 @@
+package dev.cetera.http;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The plain HTTP pages of one port, by path. Immutable.
+public final class HttpRouter {
+    public static final Response NOT_FOUND = Response.error(404, "404 page not found");
+
+    /// Serves one path.
+    @FunctionalInterface
+    public interface Handler {
+        /// Returns at once; the reply may come later and from any thread, but exactly once.
+        void serve(Request request, Consumer<Response> reply);
+    }
+
+    /// What ends in a slash serves all below it that has no page of its own.
+    private final Map<String, Handler> pages;
+
+    public HttpRouter(Map<String, Handler> pages) {
+        this.pages = Map.copyOf(pages);
+    }
+
+    /// Returns a router with these routes and the given ones.
+    public HttpRouter with(Map<String, Handler> more) {
+        var all = new HashMap<>(pages);
+        all.putAll(more);
+        return new HttpRouter(all);
+    }
+
+    public void serve(Request request, Consumer<Response> reply) {
+        if (request.path().startsWith("//")) {
+            reply.accept(moved(request)); // as PathNormalizer has it
+            return;
+        }
+        var handler = pages.get(request.path());
+        if (handler == null) {
+            handler = below(request.path());
+        }
+        if (handler == null) {
+            reply.accept(NOT_FOUND);
+        } else {
+            handler.serve(request, reply);
+        }
+    }
+
+    /// To what the client will have meant, in the words of Go's server.
+    private static Response moved(Request request) {
+        var query = request.query();
+        var to = request.path().substring(1) + (query.isEmpty() ? "" : "?" + query);
+        var link = to.replace("&", "&amp;")
+                .replace("<", "&lt;")
+                .replace(">", "&gt;")
+                .replace("\"", "&#34;")
+                .replace("'", "&#39;");
+        return Response.of(
+                        301,
+                        "text/html; charset=utf-8",
+                        request.method().equals("GET") ? "<a href=\"" + link + "\">Moved Permanently</a>.\n\n" : "")
+                .with("Location", to);
+    }
+
+    private @Nullable Handler below(String path) {
+        return pages.entrySet().stream()
+                .filter(entry -> entry.getKey().endsWith("/") && path.startsWith(entry.getKey()))
+                .max(Comparator.comparingInt(entry -> entry.getKey().length()))
+                .map(Map.Entry::getValue)
+                .orElse(null);
+    }
+}

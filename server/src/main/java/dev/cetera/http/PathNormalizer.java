@@ -1,0 +1,87 @@
+package dev.cetera.http;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.DecoderResult;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayDeque;
+import java.util.regex.Pattern;
+
+/// Brings what requests ask for into the one form with which all handlers behind this one compare: a path, without
+/// scheme and host, in which nothing is encoded that need not be; and a single host.
+///
+/// Go's server sends those who ask for `//x` or `/./x` to `/x`. Such a path goes on as `//x`, however it was
+/// written: that is nobody's, and [HttpRouter] answers it. Immutable.
+final class PathNormalizer extends ChannelInboundHandlerAdapter {
+    /// What proxies are sent, and the host in it.
+    private static final Pattern WITH_HOST = Pattern.compile("https?://([^/?]*)/?");
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (message instanceof HttpRequest request && request.decoderResult().isSuccess()) {
+            try {
+                requireOneHost(request);
+                clean(request);
+            } catch (IllegalArgumentException | URISyntaxException malformed) {
+                request.setDecoderResult(DecoderResult.failure(malformed));
+            }
+        }
+        ctx.fireChannelRead(message);
+    }
+
+    /// With two of them one could be judged, and the other one be meant.
+    private static void requireOneHost(HttpRequest request) {
+        int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
+        if (hosts > 1) {
+            throw new IllegalArgumentException("too many Host headers");
+        }
+        if (hosts == 0 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+            throw new IllegalArgumentException("missing required Host header");
+        }
+    }
+
+    private static void clean(HttpRequest request) throws URISyntaxException {
+        var target = request.uri();
+        var withHost = WITH_HOST.matcher(target);
+        if (withHost.lookingAt()) {
+            request.headers().set(HttpHeaderNames.HOST, withHost.group(1));
+            target = "/" + target.substring(withHost.end());
+            request.setUri(target);
+        }
+        int query = target.indexOf('?');
+        var path = query < 0 ? target : target.substring(0, query);
+        boolean plain = !path.contains("%") && !path.contains("//") && !path.contains("/.");
+        if (path.startsWith("/") && !plain) {
+            if (target.chars().anyMatch(Character::isISOControl)) {
+                throw new IllegalArgumentException("invalid control character in URL"); // nor in a header of the answer
+            }
+            request.setUri(clean(path) + target.substring(path.length()));
+        }
+    }
+
+    private static String clean(String path) throws URISyntaxException {
+        var decoded = QueryStringDecoder.decodeComponent(path.replace("+", "%2B")); // here a plus is no blank
+        var clean = withoutDots(decoded);
+        var encoded = new URI(null, null, clean, null).toASCIIString();
+        return clean.equals(decoded) ? encoded : "/" + encoded;
+    }
+
+    /// As Go's `path.Clean`, but for a slash at the end, which stays.
+    private static String withoutDots(String path) {
+        var names = new ArrayDeque<String>();
+        for (var name : path.split("/", -1)) {
+            if (name.equals("..")) {
+                var _ = names.pollLast();
+            } else if (!name.isEmpty() && !name.equals(".")) {
+                names.add(name);
+            }
+        }
+        var clean = "/" + String.join("/", names);
+        return path.endsWith("/") && !names.isEmpty() ? clean + "/" : clean;
+    }
+}

@@ -1,0 +1,289 @@
+package dev.cetera.http.json;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.apply.ResponseMemoryBudget;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// One request as it arrives, the call that is made of it, and its [JsonResponse]. Confined to the event loop; the
+/// call's events come from anywhere and are brought there.
+///
+/// A body that is JSON after JSON is read for as long as the service keeps up.
+///
+/// @param <Q> the message of the request
+final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
+    private static final Status DEADLINE = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+
+    private final ChannelHandlerContext ctx;
+    private final Gateway.CallContext callContext;
+    private final Route<Q> route;
+    private final JsonResponse jsonResponse;
+    private final JsonSplitter splitter;
+    private final RequestReader reader;
+    private Metadata metadata = new Metadata();
+    private @Nullable ClientCall<Q, byte[]> call;
+    private @Nullable Future<?> bodyDeadline;
+    private @Nullable Future<?> deadline;
+    private int partial;
+    private boolean noMore;
+    private boolean paused;
+    /// Nothing more is answered.
+    private boolean over;
+    /// Taken of what all answers may hold: for the part of the answer that came last, and for the one before it.
+    private long held;
+
+    private long heldBefore;
+
+    GatewayCall(ChannelHandlerContext ctx, Gateway.CallContext callContext, Route<Q> route, ResponseSink responseSink) {
+        this.ctx = ctx;
+        this.callContext = callContext;
+        this.route = route;
+        this.splitter = new JsonSplitter(callContext.maxTextBytes());
+        this.reader = new RequestReader(route.dialect());
+        this.jsonResponse =
+                new JsonResponse(ctx, route, responseSink, this::askForMore, this::over, callContext.patienceMillis());
+    }
+
+    void begin(HttpHeaders headers) {
+        try {
+            var timeout = CallHeaders.timeoutNanos(headers);
+            if (timeout != null && timeout < 0) {
+                refuse(DEADLINE);
+                return;
+            }
+            if (timeout != null) {
+                deadline = ctx.executor().schedule(() -> refuse(DEADLINE), timeout, TimeUnit.NANOSECONDS);
+            }
+        } catch (MalformedRequestException unreadable) {
+            refuse(Status.INVALID_ARGUMENT.withDescription(unreadable.getMessage()));
+            return;
+        }
+        metadata = CallHeaders.metadata(headers);
+        if (!route.takesMany()) {
+            bodyDeadline = ctx.executor()
+                    .schedule(
+                            () -> {
+                                var _ = ctx.close();
+                            },
+                            callContext.patienceMillis(),
+                            TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /// Whether anything is done with the rest of the body.
+    boolean wantsMore() {
+        return !noMore;
+    }
+
+    // ---- the request ----
+
+    void content(ByteBuf bytes, boolean last) {
+        for (var value = splitter.next(bytes); value != null; value = noMore ? null : splitter.next(bytes)) {
+            value(value);
+        }
+        count();
+        if (noMore) {
+            return;
+        }
+        if (splitter.isOverfull()) {
+            refuse(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max ("
+                    + splitter.length() + " vs. " + callContext.maxTextBytes() + ")"));
+        } else if (!callContext.hasRoom()) {
+            refuse(Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests"));
+        } else if (last) {
+            end();
+        }
+    }
+
+    /// Keeps account of what is kept of requests that have come in part.
+    private void count() {
+        int now = noMore ? 0 : splitter.size();
+        callContext.partialBytes().addAndGet(now - partial);
+        partial = now;
+    }
+
+    private void end() {
+        var rest = splitter.rest();
+        if (rest != null) {
+            value(rest);
+        }
+        if (noMore) {
+            return;
+        }
+        if (route.takesMany()) {
+            noMore = true;
+            started().halfClose();
+        } else if (route.dialect() == Dialect.V3_3) {
+            refuse(Status.INVALID_ARGUMENT.withDescription("EOF"));
+        } else {
+            send(route.request());
+        }
+        count();
+    }
+
+    private void value(byte[] text) {
+        Q message;
+        try {
+            message = reader.read(text, route.request());
+        } catch (MalformedRequestException unreadable) {
+            unreadable(unreadable);
+            return;
+        }
+        send(message);
+    }
+
+    /// A stream goes on without what can't be read and all that follows it.
+    private void unreadable(MalformedRequestException why) {
+        if (call != null) {
+            noMore = true;
+            call.halfClose();
+        } else {
+            var code = route.takesMany() ? Status.UNKNOWN : Status.INVALID_ARGUMENT;
+            refuse(code.withDescription(why.getMessage()));
+        }
+    }
+
+    private void send(Q message) {
+        var to = started();
+        to.sendMessage(message);
+        if (!route.takesMany()) {
+            noMore = true;
+            stop(bodyDeadline);
+            to.halfClose();
+        } else if (!to.isReady()) {
+            paused = true;
+            ctx.channel().config().setAutoRead(false);
+        }
+    }
+
+    private ClientCall<Q, byte[]> started() {
+        var begun = call;
+        if (begun == null) {
+            begun = callContext.calls().newCall(route.method(), CallOptions.DEFAULT);
+            call = begun;
+            begun.start(this, metadata);
+            begun.request(1);
+        }
+        return begun;
+    }
+
+    /// Ends it, whether the call has begun or not.
+    private void refuse(Status why) {
+        noMore = true;
+        count();
+        if (call == null) {
+            jsonResponse.refuse(why);
+        } else {
+            jsonResponse.endWith(why);
+            call.cancel(why.getDescription(), null);
+        }
+    }
+
+    // ---- the connection ----
+
+    /// Goes on writing, if there is anything to write.
+    void pump() {
+        jsonResponse.pump();
+    }
+
+    /// The client is gone.
+    void cut() {
+        noMore = true;
+        over();
+        if (call != null) {
+            call.cancel("the client is gone", null);
+        }
+        jsonResponse.drop();
+    }
+
+    private void over() {
+        over = true;
+        noMore = true;
+        count();
+        letGo();
+        stop(bodyDeadline);
+        stop(deadline);
+        goOn();
+    }
+
+    private void letGo() {
+        callContext.answers().giveBack(held + heldBefore);
+        held = 0;
+        heldBefore = 0;
+    }
+
+    private void askForMore() {
+        if (route.answersMany()) {
+            letGo(); // the message before is out, and the next one may be long in coming
+        }
+        if (call != null) {
+            call.request(1);
+        }
+    }
+
+    private static void stop(@Nullable Future<?> timer) {
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    private void goOn() {
+        if (paused) {
+            paused = false;
+            ctx.channel().config().setAutoRead(true);
+        }
+    }
+
+    // ---- the call, any thread ----
+
+    @Override
+    public void onReady() {
+        ctx.executor().execute(this::goOn);
+    }
+
+    @Override
+    public void onHeaders(Metadata headers) {
+        ctx.executor().execute(jsonResponse::answered);
+    }
+
+    @Override
+    public void onMessage(byte[] message) {
+        ctx.executor().execute(() -> {
+            if (over) {
+                return;
+            }
+            if (holds(message.length)) {
+                jsonResponse.message(message);
+            } else if (call != null) {
+                jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
+                call.cancel("the answer can't be held", null);
+            }
+        });
+    }
+
+    /// Whether there is room for another part of the answer. The one before the last is written by now.
+    private boolean holds(int bytes) {
+        callContext.answers().giveBack(heldBefore);
+        heldBefore = held;
+        held = bytes > ResponseMemoryBudget.FREE_BYTES ? bytes : 0;
+        if (callContext.answers().tryTake(held)) {
+            return true;
+        }
+        held = 0;
+        return false;
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+        ctx.executor().execute(() -> jsonResponse.close(status));
+    }
+}

@@ -1,0 +1,69 @@
+package dev.cetera.http.ops;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import java.lang.management.ManagementFactory;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// `/debug/vars`: what Go's programs tell of themselves, as far as there is the like here. Shared.
+record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
+    private static final Gson PLAIN = new GsonBuilder().disableHtmlEscaping().create();
+
+    @Override
+    public void serve(Request request, Consumer<Response> reply) {
+        if (!request.method().equals("GET")) {
+            reply.accept(Response.notAllowed("GET"));
+            return;
+        }
+        node.status(new Callback<>() {
+            @Override
+            public void done(StatusResponse status) {
+                reply.accept(reply(status));
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                reply.accept(Response.error(503, why.text()));
+            }
+        });
+    }
+
+    private Response reply(StatusResponse status) {
+        var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+        var memory = Map.of("Alloc", heap.getUsed(), "HeapAlloc", heap.getUsed(), "Sys", heap.getCommitted());
+        var raft = Map.of(
+                "id",
+                Long.toHexString(node.memberId()),
+                "term",
+                status.getRaftTerm(),
+                "lead",
+                Long.toHexString(status.getLeader()),
+                "applied",
+                status.getRaftAppliedIndex(),
+                "raftState",
+                node.isLeader() ? "StateLeader" : "StateFollower");
+        var limit = ManagementFactory.getOperatingSystemMXBean()
+                        instanceof com.sun.management.UnixOperatingSystemMXBean unix
+                ? unix.getMaxFileDescriptorCount()
+                : 0;
+        var vars = new TreeMap<String, Object>(Map.of(
+                "cmdline",
+                PprofEndpoint.commandLine(),
+                "file_descriptor_limit",
+                limit,
+                "memstats",
+                memory,
+                "raft.status",
+                raft));
+        return Response.of(200, "application/json; charset=utf-8", PLAIN.toJson(vars) + "\n");
+    }
+}

@@ -1,0 +1,98 @@
+package dev.cetera.http.ops;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.logs.Log;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/// `/health`: true when no alarm is raised, somebody leads, and a linearizable read gets through within a
+/// second. As from etcd 3.5 on, alarms named as `exclude` don't count, and with `serializable=true` nothing but
+/// alarms does: who ends members for want of a quorum keeps it from coming back. Shared.
+final class HealthEndpoint implements HttpRouter.Handler {
+    private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
+    private static final long DEADLINE_MILLIS = 1000;
+
+    private final Node node;
+    private final Metrics metrics;
+
+    HealthEndpoint(Node node, Metrics metrics) {
+        this.node = node;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public void serve(Request request, Consumer<Response> reply) {
+        if (!request.method().equals("GET")) {
+            reply.accept(Response.notAllowed("GET"));
+            return;
+        }
+        var excluded = request.parameters("exclude");
+        var alarms = node.alarms().stream()
+                .filter(alarm -> !excluded.contains(alarm.getAlarm().name()))
+                .toList();
+        if (!alarms.isEmpty()) {
+            var alarm = alarms.getFirst();
+            LOG.warning("/health error due to an alarm memberID:" + Long.toUnsignedString(alarm.getMemberID())
+                    + " alarm:" + alarm.getAlarm() + " ");
+            reply.accept(unhealthy());
+        } else if (request.parameters("serializable").contains("true")) {
+            reply.accept(healthy());
+        } else if (!node.hasLeader()) {
+            LOG.warning("/health error; no leader (status code 503)");
+            reply.accept(unhealthy());
+        } else {
+            var check = new Check(reply);
+            CompletableFuture.delayedExecutor(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+                    .execute(check::timedOut);
+            node.linearize(check);
+        }
+    }
+
+    private Response healthy() {
+        metrics.server.healthSuccess.increment();
+        LOG.info("/health OK (status code 200)");
+        return Response.text(200, "{\"health\":\"true\"}");
+    }
+
+    private Response unhealthy() {
+        metrics.server.healthFailures.increment();
+        return Response.error(503, "{\"health\":\"false\"}");
+    }
+
+    /// The read and the clock race; the first one replies.
+    private final class Check implements Callback<Long> {
+        private final Consumer<Response> reply;
+        private final AtomicBoolean replied = new AtomicBoolean();
+
+        Check(Consumer<Response> reply) {
+            this.reply = reply;
+        }
+
+        @Override
+        public void done(Long revision) {
+            if (replied.compareAndSet(false, true)) {
+                reply.accept(healthy());
+            }
+        }
+
+        @Override
+        public void refused(Refusal why) {
+            if (replied.compareAndSet(false, true)) {
+                LOG.warning("/health error; QGET failed " + why.text() + " (status code 503)");
+                reply.accept(unhealthy());
+            }
+        }
+
+        void timedOut() {
+            refused(Refusal.TIMED_OUT);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package dev.cetera.http.ops;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.logs.LogLevel;
+import java.io.StringReader;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// `/config/local/log`, by which operators set another level. Shared.
+record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
+    @Override
+    public void serve(Request request, Consumer<Response> reply) {
+        reply.accept(set(request));
+    }
+
+    private Response set(Request request) {
+        if (!request.method().equals("PUT")) {
+            return Response.notAllowed("PUT");
+        }
+        var name = level(request.body().toStringUtf8());
+        if (name == null) {
+            return message("Invalid json body");
+        }
+        var level = LogLevel.parse(name);
+        if (level == null) {
+            return message("Invalid log level " + name);
+        }
+        told.accept(level);
+        return Response.of(204, Response.JSON, "");
+    }
+
+    /// The `Level` of the first value in a text, as Go reads it: its name in any case, and empty when nothing is
+    /// said of it. Null for what is no such value.
+    private static @Nullable String level(String json) {
+        if (json.isBlank()) {
+            return null;
+        }
+        var reader = new JsonReader(new StringReader(json));
+        reader.setStrictness(Strictness.STRICT);
+        JsonElement asked;
+        try {
+            asked = JsonParser.parseReader(reader);
+        } catch (JsonParseException malformed) {
+            return null;
+        }
+        if (!(asked instanceof JsonObject object)) {
+            return asked.isJsonNull() ? "" : null;
+        }
+        var level = "";
+        for (var field : object.entrySet()) {
+            if (field.getKey().equalsIgnoreCase("Level") && !field.getValue().isJsonNull()) {
+                if (!(field.getValue() instanceof JsonPrimitive text) || !text.isString()) {
+                    return null;
+                }
+                level = text.getAsString();
+            }
+        }
+        return level;
+    }
+
+    private static Response message(String text) {
+        return Response.of(400, Response.JSON, new Gson().toJson(Map.of("message", text)));
+    }
+}

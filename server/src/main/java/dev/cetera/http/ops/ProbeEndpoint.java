@@ -1,0 +1,109 @@
+package dev.cetera.http.ops;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Request;
+import dev.cetera.http.Response;
+import dev.cetera.logs.Log;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// `/livez` and `/readyz`, as etcd has them from 3.4.29 on: whether to let a member run, and whether to send it
+/// requests. Checks named as `exclude` are left out; `verbose` tells of each. Shared.
+final class ProbeEndpoint implements HttpRouter.Handler {
+    private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
+
+    private enum Check {
+        DATA_CORRUPTION,
+        /// Passed by whoever answers: such a read waits for nothing.
+        SERIALIZABLE_READ,
+        LINEARIZABLE_READ;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final Node node;
+    private final List<Check> checks;
+
+    private ProbeEndpoint(Node node, List<Check> checks) {
+        this.node = node;
+        this.checks = checks;
+    }
+
+    /// Says nothing of other members: to start this one again does not bring them back.
+    static ProbeEndpoint alive(Node node) {
+        return new ProbeEndpoint(node, List.of(Check.SERIALIZABLE_READ));
+    }
+
+    static ProbeEndpoint ready(Node node) {
+        return new ProbeEndpoint(node, List.of(Check.values()));
+    }
+
+    @Override
+    public void serve(Request request, Consumer<Response> reply) {
+        if (!request.method().equals("GET")) {
+            reply.accept(Response.notAllowed("GET"));
+            return;
+        }
+        var excluded = request.parameters("exclude");
+        var asked = checks.stream()
+                .filter(check -> !excluded.contains(check.toString()))
+                .toList();
+        if (!asked.contains(Check.LINEARIZABLE_READ)) {
+            reply.accept(reply(request, asked, null));
+            return;
+        }
+        node.linearize(new Callback<>() {
+            @Override
+            public void done(Long revision) {
+                reply.accept(reply(request, asked, null));
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                reply.accept(reply(request, asked, why));
+            }
+        });
+    }
+
+    /// @param unread why no linearizable read got through, if one was tried
+    private Response reply(Request request, List<Check> asked, @Nullable Refusal unread) {
+        var found = new ArrayList<String>();
+        boolean passed = true;
+        for (var check : asked) {
+            var wrong = wrong(check, unread);
+            passed &= wrong == null;
+            found.add(wrong == null ? "[+]" + check + " ok" : "[-]" + check + " failed: " + wrong);
+        }
+        if (!passed) {
+            LOG.warning(request.path() + " error; " + String.join(", ", found) + " (status code 503)");
+            return Response.error(503, String.join("\n", found) + "\n");
+        }
+        if (request.parameters("verbose").isEmpty()) {
+            found.clear();
+        }
+        found.add("ok\n");
+        return Response.text(200, String.join("\n", found)).with("X-Content-Type-Options", "nosniff");
+    }
+
+    private @Nullable String wrong(Check check, @Nullable Refusal unread) {
+        return switch (check) {
+            case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : null;
+            case SERIALIZABLE_READ -> null;
+            case LINEARIZABLE_READ -> unread == null ? null : unread.text();
+        };
+    }
+
+    private boolean isCorrupt() {
+        return node.alarms().stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
+    }
+}

@@ -1,0 +1,222 @@
+package dev.cetera.http2;
+
+import dev.cetera.rpc.DirectConnection.Frames;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufOutputStream;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2HeadersEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/// Sends the answers of one connection's [DirectCalls]. Netty makes five buffers and more promises for each; so
+/// the short ones that are ready together, and for which the client has room, are framed into one buffer here (RFC
+/// 9113, sections 6.1 and 6.2). All others go through Netty's encoder.
+///
+/// Invariant: Netty's state is as if it had sent them. Headers are compressed by its table, and written in the
+/// order in which they were compressed; the connection's window is charged; it closes the streams.
+///
+/// Stands before gRPC's handler, to learn when all is read. Confined to the connection's event loop.
+final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
+    /// Of a message that is framed here; with its prefix it fits into the least frame that a client may ask for.
+    static final int SHORT_BYTES = 4 * 1024;
+
+    /// Of the frames around a message when their headers are in the table; else the buffer grows.
+    private static final int FRAMES_BYTES = 3 * Http2CodecUtil.FRAME_HEADER_LENGTH + 4;
+
+    private final ChannelHandlerContext ctx;
+    private final Http2ConnectionHandler connection;
+    private final Http2HeadersEncoder table;
+    private final LongConsumer counter;
+    private final Runnable send = this::send;
+    private List<DirectCall<?, ?>> ready = new ArrayList<>();
+    private boolean sending;
+    private boolean nextInSight;
+
+    /// @param ctx     of the `connection`
+    /// @param counter of the bytes of messages
+    DirectResponseWriter(ChannelHandlerContext ctx, Http2ConnectionHandler connection, LongConsumer counter) {
+        this.ctx = ctx;
+        this.connection = connection;
+        // Netty's encoder of headers is its own configuration, and can be had in no other way.
+        this.table = (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
+        this.counter = counter;
+    }
+
+    /// Sends the answer of a call that is closed, together with all that are added until the event loop goes on.
+    void add(DirectCall<?, ?> call) {
+        ready.add(call);
+        if (!sending) {
+            sending = true;
+            ctx.executor().execute(send);
+        }
+    }
+
+    /// Has the next answer go through the encoder, where gRPC sees it.
+    void nextInSight() {
+        nextInSight = true;
+    }
+
+    /// Sends the headers of an answer whose message others send.
+    void begin(int stream) {
+        write(stream, GrpcResponseHeaders.BEGINNING, false);
+        connection.flush(ctx);
+    }
+
+    /// Ends a stream whose service has failed.
+    void fail(int stream, RuntimeException broken) {
+        var why = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "a service has failed");
+        connection.onError(ctx, false, why);
+    }
+
+    void reset(int stream, Http2Error why) {
+        var _ = connection.resetStream(ctx, stream, why.code(), ctx.newPromise());
+        connection.flush(ctx);
+    }
+
+    /// gRPC's handler flushes next, so what was answered at once needs no system call of its own.
+    @Override
+    public void channelReadComplete(ChannelHandlerContext here) {
+        writeReady();
+        here.fireChannelReadComplete();
+    }
+
+    private void send() {
+        sending = false;
+        if (!ready.isEmpty()) {
+            writeReady();
+            connection.flush(ctx);
+        }
+    }
+
+    private void writeReady() {
+        if (ready.isEmpty()) {
+            return;
+        }
+        var calls = ready;
+        ready = new ArrayList<>();
+        try {
+            write(calls);
+        } catch (Http2Exception | RuntimeException | OutOfMemoryError broken) {
+            // Who was not answered would wait for ever, and the client's table may not be ours any more.
+            calls.forEach(DirectCall::dropData);
+            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "answers can't be written");
+            connection.onError(ctx, true, why);
+        }
+    }
+
+    private void write(List<DirectCall<?, ?>> calls) throws Http2Exception {
+        var flow = connection.encoder().flowController();
+        int window = ctx.channel().isWritable()
+                ? flow.windowSize(connection.connection().connectionStream())
+                : 0;
+        var framed = new ArrayList<DirectCall<?, ?>>(calls.size());
+        int bytes = 0;
+        for (var call : calls) {
+            var stream = connection.connection().stream(call.stream);
+            int size = call.dataBytes();
+            if (stream != null
+                    && call.isShort()
+                    && size <= Math.min(window - bytes, flow.windowSize(stream))
+                    && !stream.isResetSent()
+                    && !nextInSight) {
+                framed.add(call);
+                bytes += size;
+            }
+        }
+        if (!framed.isEmpty()) {
+            frame(framed, bytes);
+        }
+        for (int i = 0, next = 0; i < calls.size(); i++) {
+            if (next < framed.size() && framed.get(next).equals(calls.get(i))) {
+                next++;
+            } else {
+                encode(calls.get(i));
+            }
+        }
+    }
+
+    /// @param bytes of their data
+    private void frame(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
+        var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMES_BYTES);
+        try {
+            var data = new ByteBufOutputStream(frames);
+            for (var call : calls) {
+                headers(frames, call.stream, GrpcResponseHeaders.BEGINNING, Http2Flags.END_HEADERS);
+                frameHeader(frames, call.dataBytes(), Http2FrameTypes.DATA, 0, call.stream);
+                call.writeData(data);
+                headers(
+                        frames,
+                        call.stream,
+                        GrpcResponseHeaders.GOOD_END,
+                        Http2Flags.END_HEADERS | Http2Flags.END_STREAM);
+                call.answered();
+            }
+            counter.accept(bytes - (long) calls.size() * Frames.PREFIX_BYTES);
+            var written = ctx.write(frames.retain());
+            connection
+                    .encoder()
+                    .flowController()
+                    .incrementWindowSize(connection.connection().connectionStream(), -bytes);
+            written.addListener(_ -> close(calls, written));
+        } finally {
+            frames.release();
+        }
+    }
+
+    private void headers(ByteBuf frames, int stream, Http2Headers headers, int flags) throws Http2Exception {
+        int start = frames.writerIndex();
+        frameHeader(frames, 0, Http2FrameTypes.HEADERS, flags, stream);
+        table.encodeHeaders(stream, headers, frames);
+        frames.setMedium(start, frames.writerIndex() - start - Http2CodecUtil.FRAME_HEADER_LENGTH);
+    }
+
+    private static void frameHeader(ByteBuf frames, int length, byte type, int flags, int stream) {
+        frames.writeInt(length << Byte.SIZE | type).writeByte(flags).writeInt(stream);
+    }
+
+    /// Only now that they have left: until then they hold up other calls of a client that doesn't read.
+    private void close(List<DirectCall<?, ?>> calls, ChannelFuture written) {
+        for (var call : calls) {
+            var stream = connection.connection().stream(call.stream);
+            if (stream != null) {
+                connection.closeStream(stream, written);
+            }
+        }
+    }
+
+    private void encode(DirectCall<?, ?> call) {
+        var stream = connection.connection().stream(call.stream);
+        if (stream == null || stream.isResetSent()) {
+            call.dropData();
+            return;
+        }
+        var data = call.takeData();
+        nextInSight = false;
+        call.answered();
+        if (data != null) {
+            counter.accept(data.readableBytes() - Frames.PREFIX_BYTES);
+            write(call.stream, GrpcResponseHeaders.BEGINNING, false);
+            var _ = connection.encoder().writeData(ctx, call.stream, data, 0, false, ctx.newPromise());
+        }
+        var status = call.status();
+        write(
+                call.stream,
+                stream.isHeadersSent() ? GrpcResponseHeaders.end(status) : GrpcResponseHeaders.only(status),
+                true);
+    }
+
+    /// What goes wrong with it ends the stream or the connection, which Netty sees to.
+    private void write(int stream, Http2Headers headers, boolean last) {
+        var _ = connection.encoder().writeHeaders(ctx, stream, headers, 0, last, ctx.newPromise());
+    }
+}

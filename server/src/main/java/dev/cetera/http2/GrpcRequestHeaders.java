@@ -1,0 +1,142 @@
+package dev.cetera.http2;
+
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.rpc.MetadataKeys;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What counts of the headers of a [DirectCall], by "gRPC over HTTP2" of the gRPC project. Only the usual ones are
+/// understood: a call with others is left to gRPC, which knows what to say to them. Nothing else of them is kept:
+/// a few bytes on the wire can stand for megabytes. Immutable.
+///
+/// @param method       its full name
+/// @param timeoutNanos how long the client waits, or [#NO_TIMEOUT]
+/// @param heeded       in the order of [MetadataKeys#ALL]; of a name that comes twice, the first
+record GrpcRequestHeaders(
+        String method, long timeoutNanos, @Nullable CharSequence[] heeded) {
+    /// Of a call that may take as long as it likes.
+    static final long NO_TIMEOUT = Long.MAX_VALUE;
+
+    /// Of a call whose time can't be read.
+    private static final long ODD_TIMEOUT = -1;
+
+    static final AsciiString GRPC = AsciiString.cached("application/grpc");
+    private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
+    private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
+    private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
+    private static final int MOST_TIMEOUT_DIGITS = 8;
+
+    /// Beyond this a time is none; its milliseconds have no more digits than are allowed.
+    private static final long MOST_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    /// Names of the methods that are called all the time, by their paths.
+    private static final Map<AsciiString, String> METHODS = Stream.of(
+                    KVGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor())
+            .flatMap(service -> service.getMethods().stream())
+            .filter(method -> method.getType() == MethodDescriptor.MethodType.UNARY)
+            .map(MethodDescriptor::getFullMethodName)
+            .collect(Collectors.toUnmodifiableMap(name -> AsciiString.cached("/" + name), name -> name));
+
+    /// In the order of [MetadataKeys#ALL].
+    private static final AsciiString[] HEEDED =
+            MetadataKeys.ALL.stream().map(key -> AsciiString.cached(key.name())).toArray(AsciiString[]::new);
+
+    /// Null when the call is for gRPC.
+    static @Nullable GrpcRequestHeaders of(Http2Headers request) {
+        var method = request.path() instanceof AsciiString path ? METHODS.get(path) : null;
+        if (method == null || !areUsual(request)) {
+            return null;
+        }
+        long timeoutNanos = nanos(request.get(TIMEOUT));
+        if (timeoutNanos == ODD_TIMEOUT) {
+            return null;
+        }
+        var heeded = new @Nullable CharSequence[HEEDED.length];
+        for (int i = 0; i < heeded.length; i++) {
+            heeded[i] = request.get(HEEDED[i]);
+        }
+        return new GrpcRequestHeaders(method, timeoutNanos, heeded);
+    }
+
+    private static boolean areUsual(Http2Headers request) {
+        var type = request.get(HttpHeaderNames.CONTENT_TYPE);
+        var encoding = request.get(ENCODING);
+        return (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
+                && HttpMethod.POST.asciiName().contentEquals(request.method())
+                && (encoding == null || HttpHeaderValues.IDENTITY.contentEquals(encoding))
+                && request.authority() != null
+                && !request.contains(HttpHeaderNames.CONNECTION);
+    }
+
+    private static long nanos(@Nullable CharSequence text) {
+        if (text == null) {
+            return NO_TIMEOUT;
+        }
+        int digits = text.length() - 1;
+        if (digits < 1 || digits > MOST_TIMEOUT_DIGITS) {
+            return ODD_TIMEOUT;
+        }
+        long number = 0;
+        for (int i = 0; i < digits; i++) {
+            int digit = text.charAt(i) - '0';
+            if (digit < 0 || digit > 9) {
+                return ODD_TIMEOUT;
+            }
+            number = number * 10 + digit;
+        }
+        long nanos = switch (text.charAt(digits)) {
+            case 'n' -> number;
+            case 'u' -> TimeUnit.MICROSECONDS.toNanos(number);
+            case 'm' -> TimeUnit.MILLISECONDS.toNanos(number);
+            case 'S' -> TimeUnit.SECONDS.toNanos(number);
+            case 'M' -> TimeUnit.MINUTES.toNanos(number);
+            case 'H' -> TimeUnit.HOURS.toNanos(number);
+            default -> ODD_TIMEOUT;
+        };
+        return nanos > MOST_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
+    }
+
+    /// For a service.
+    Metadata metadata() {
+        var metadata = new Metadata();
+        for (int i = 0; i < heeded.length; i++) {
+            var value = heeded[i];
+            if (value != null) {
+                metadata.put(MetadataKeys.ALL.get(i), value.toString());
+            }
+        }
+        return metadata;
+    }
+
+    /// For gRPC, when it is to have the call after all.
+    Http2Headers again() {
+        var request = new DefaultHttp2Headers(false)
+                .method(HttpMethod.POST.asciiName())
+                .path(new AsciiString("/" + method))
+                .add(HttpHeaderNames.CONTENT_TYPE, GRPC)
+                .add(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS);
+        if (timeoutNanos != NO_TIMEOUT) {
+            long millis = Math.ceilDiv(timeoutNanos, TimeUnit.MILLISECONDS.toNanos(1));
+            request.add(TIMEOUT, new AsciiString(millis + "m"));
+        }
+        for (int i = 0; i < heeded.length; i++) {
+            var value = heeded[i];
+            if (value != null) {
+                request.add(HEEDED[i], value);
+            }
+        }
+        return request;
+    }
+}

@@ -1,0 +1,52 @@
+package dev.cetera.http2;
+
+import io.grpc.InternalMetadata;
+import io.grpc.InternalStatus;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
+import io.netty.util.AsciiString;
+
+/// The headers around the answer of a [DirectCall], by "gRPC over HTTP2" of the gRPC project.
+final class GrpcResponseHeaders {
+    /// What an answer begins with.
+    static final Http2Headers BEGINNING = ReadOnlyHttp2Headers.serverHeaders(
+            false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, GrpcRequestHeaders.GRPC);
+
+    /// What a good one ends with.
+    static final Http2Headers GOOD_END = ReadOnlyHttp2Headers.trailers(
+            false,
+            AsciiString.cached("grpc-status"),
+            AsciiString.cached("0"),
+            AsciiString.cached("grpc-message"),
+            AsciiString.EMPTY_STRING);
+
+    private GrpcResponseHeaders() {}
+
+    /// What ends an answer that has begun.
+    static Http2Headers end(Status status) {
+        return status.isOk() ? GOOD_END : with(new DefaultHttp2Headers(false), status);
+    }
+
+    /// All of an answer that has no message.
+    static Http2Headers only(Status status) {
+        return with(new DefaultHttp2Headers(false).add(BEGINNING), status);
+    }
+
+    private static Http2Headers with(Http2Headers headers, Status status) {
+        var told = new Metadata();
+        told.put(InternalStatus.CODE_KEY, status);
+        if (status.getDescription() != null) {
+            told.put(InternalStatus.MESSAGE_KEY, status.getDescription());
+        }
+        byte[][] escaped = InternalMetadata.serialize(told);
+        for (int i = 0; i < escaped.length; i += 2) {
+            headers.add(new AsciiString(escaped[i], false), new AsciiString(escaped[i + 1], false));
+        }
+        return headers;
+    }
+}

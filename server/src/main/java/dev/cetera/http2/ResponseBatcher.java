@@ -1,0 +1,62 @@
+package dev.cetera.http2;
+
+import dev.cetera.loop.BatchScope;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// What other threads have ready for the clients of one event loop. It gets all of a [BatchScope] in one go: one by
+/// one, the first would wake it, and be written to its connection alone.
+///
+/// Shared; [#of] is for the event loop's own thread.
+final class ResponseBatcher {
+    private static final FastThreadLocal<ResponseBatcher> OF_THREAD = new FastThreadLocal<>();
+
+    private final EventExecutor loop;
+    private final Queue<Runnable> ready = new ConcurrentLinkedQueue<>();
+    /// One object, so that a round knows it again.
+    private final Runnable handOver = this::handOver;
+
+    private ResponseBatcher(EventExecutor loop) {
+        this.loop = loop;
+    }
+
+    static ResponseBatcher of(EventExecutor loop) {
+        var there = OF_THREAD.getIfExists();
+        if (there == null || !there.loop.equals(loop)) {
+            there = new ResponseBatcher(loop);
+            OF_THREAD.set(there);
+        }
+        return there;
+    }
+
+    /// Runs what sends something, on the event loop, when the caller's round is over. What one thread gives stays
+    /// in order.
+    void add(Runnable sending) {
+        ready.add(sending);
+        if (Thread.currentThread() instanceof BatchScope batchScope) {
+            batchScope.atItsEnd(handOver);
+        } else {
+            handOver();
+        }
+    }
+
+    private void handOver() {
+        if (!loop.isShuttingDown()) {
+            loop.execute(this::sendAll);
+        }
+    }
+
+    private void sendAll() {
+        try {
+            for (var next = ready.poll(); next != null; next = ready.poll()) {
+                next.run();
+            }
+        } finally {
+            if (!ready.isEmpty()) {
+                handOver(); // one has failed, which is no matter for the others
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package dev.cetera.http2;
+
+import dev.cetera.http.HttpPipeline;
+import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.ConnectionLimit;
+import dev.cetera.rpc.ChunkedResponseSink;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/// The streams of one HTTP/2 connection: gRPC's are gRPC's, but for [DirectCalls]; on a connection by TLS, where
+/// browsers and `curl` speak HTTP/2 too, every other stream is a request for a page and gets a [HttpStreamChannel]. In
+/// the clear there are no pages. Confined to the connection's event loop.
+public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
+    /// Pages at once on one connection; gRPC's calls have no limit.
+    private static final int MAX_PAGES = 100;
+
+    /// Settings in a connection's life. Clients send them once, and some when they come to know the line
+    /// better.
+    private static final int MAX_SETTINGS = 10_000;
+
+    private final GrpcHttp2ConnectionHandler connection;
+    private final ListenerContext lines;
+    private final @Nullable SSLSession session;
+    private final Http2StreamWriter http2StreamWriter;
+    private final Attributes attributes;
+    private final IntObjectMap<HttpStreamChannel> pages = new IntObjectHashMap<>();
+    private final ConnectionDeadline settings;
+    private int settingsRead;
+    /// From the first request on.
+    private @Nullable DirectCalls direct;
+    /// Since the last call ended, or the connection began.
+    private boolean pinged;
+
+    public StreamDemultiplexer(
+            Channel channel,
+            GrpcHttp2ConnectionHandler connection,
+            ListenerContext lines,
+            @Nullable SSLSession session) {
+        super(connection.decoder().frameListener());
+        this.http2StreamWriter = new Http2StreamWriter(connection, lines, this);
+        this.attributes = attributes(channel, http2StreamWriter, session);
+        this.connection = connection;
+        this.lines = lines;
+        this.session = session;
+        this.settings = new ConnectionDeadline(lines.times().firstBytesMillis());
+        connection.connection().addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                pinged = false;
+                var page = pages.remove(stream.id());
+                if (page != null) {
+                    page.ended();
+                }
+                http2StreamWriter.ended(stream.id());
+                if (direct != null) {
+                    direct.ended(stream.id());
+                }
+            }
+        });
+    }
+
+    private static Attributes attributes(Channel channel, ChunkedResponseSink sink, @Nullable SSLSession session) {
+        var attributes = Attributes.newBuilder()
+                .set(ChunkedResponseSink.KEY, sink)
+                .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
+                .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress());
+        if (session != null) {
+            attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);
+        }
+        return attributes.build();
+    }
+
+    /// What calls can know of their connection.
+    public Attributes attributes() {
+        return attributes;
+    }
+
+    /// Gives the client time for its settings, which come right behind the preface.
+    public void await(ChannelHandlerContext ctx) {
+        settings.start(ctx);
+    }
+
+    @Override
+    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings read) throws Http2Exception {
+        settings.stop();
+        if (++settingsRead > MAX_SETTINGS) {
+            throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "settings change all the time");
+        }
+        super.onSettingsRead(ctx, read);
+    }
+
+    @Override
+    public void onHeadersRead(
+            ChannelHandlerContext ctx,
+            int streamId,
+            Http2Headers headers,
+            int streamDependency,
+            short weight,
+            boolean exclusive,
+            int padding,
+            boolean endStream)
+            throws Http2Exception {
+        if (direct == null) {
+            direct = new DirectCalls(ctx, connection, lines.served(), attributes, http2StreamWriter);
+            ConnectionLimit.asked(ctx.channel());
+        }
+        var begun = pages.get(streamId);
+        if (begun != null) {
+            begun.trailers(endStream);
+        } else if (session == null || isGrpc(headers)) {
+            leaveToGrpc(ctx, streamId);
+            if (endStream || !direct.take(streamId, headers)) {
+                tellGrpc(ctx, streamId, headers, endStream);
+            }
+        } else if (pages.size() >= MAX_PAGES) {
+            throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many requests at once");
+        } else {
+            var handlers = HttpPipeline.behindTheCodec(
+                    lines.pages(), lines.front().get(), lines.times().requestMillis());
+            var page = new HttpStreamChannel(ctx, connection, streamId, session, handlers);
+            pages.put(streamId, page);
+            page.begin(headers, endStream);
+        }
+    }
+
+    /// Gives gRPC a stream that was taken for a direct call and turns out to be none.
+    private void leaveToGrpc(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
+        var headers = direct == null ? null : direct.giveUp(streamId);
+        if (headers != null) {
+            tellGrpc(ctx, streamId, headers, false);
+        }
+    }
+
+    /// Of priorities and padding it wants to know nothing.
+    private void tellGrpc(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream)
+            throws Http2Exception {
+        http2StreamWriter.begin(ctx, streamId);
+        super.onHeadersRead(ctx, streamId, headers, 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, 0, endStream);
+        http2StreamWriter.begun();
+    }
+
+    private static boolean isGrpc(Http2Headers headers) {
+        var type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+        return type != null && type.toString().contains("application/grpc");
+    }
+
+    @Override
+    public void onHeadersRead(
+            ChannelHandlerContext ctx, int streamId, Http2Headers headers, int padding, boolean endStream)
+            throws Http2Exception {
+        onHeadersRead(ctx, streamId, headers, 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, padding, endStream);
+    }
+
+    @Override
+    public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+            throws Http2Exception {
+        if (endOfStream && direct != null && direct.serve(streamId, data)) {
+            return data.readableBytes() + padding;
+        }
+        var page = pages.get(streamId);
+        if (page != null) {
+            return page.data(data, endOfStream) + padding;
+        }
+        leaveToGrpc(ctx, streamId);
+        return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+    }
+
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode) throws Http2Exception {
+        var page = pages.remove(streamId);
+        if (page != null) {
+            page.ended();
+        }
+        super.onRstStreamRead(ctx, streamId, errorCode);
+    }
+
+    /// Has gRPC count those pings that etcd counts: none by TLS, where Go's HTTP server takes them, and in the
+    /// clear all but the first behind a call. Netty has answered by now.
+    @Override
+    public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+        if (session == null && pinged) {
+            super.onPingRead(ctx, data);
+            if (direct != null) {
+                direct.pingCounted();
+            }
+        }
+        pinged = true;
+    }
+
+    @Override
+    public void beginAnswer(int stream) {
+        if (direct != null) {
+            direct.beginAnswer(stream);
+        }
+    }
+
+    /// As if its client had said so.
+    @Override
+    public void forget(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
+        if (direct != null) {
+            direct.ended(streamId);
+        }
+        super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
+    }
+}

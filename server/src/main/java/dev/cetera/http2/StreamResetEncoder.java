@@ -1,0 +1,75 @@
+package dev.cetera.http2;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2LifecycleManager;
+import io.netty.handler.codec.http2.Http2Stream;
+
+/// Ends the streams of one HTTP/2 connection, so that a request with a header that Netty refuses ends alone. Netty
+/// reads the headers before it makes the stream. What the client has sent behind refused ones would be sent on a
+/// stream that never was, and for that Netty ends the connection: behind a proxy, with the calls of other clients.
+/// So the stream is made before it is ended. Confined to the connection's event loop.
+public final class StreamResetEncoder implements Http2LifecycleManager {
+    private final Http2ConnectionHandler handler;
+
+    private StreamResetEncoder(Http2ConnectionHandler handler) {
+        this.handler = handler;
+    }
+
+    /// To be called when the handler is in its pipeline: there it begins to end streams by itself.
+    public static void takeOver(Http2ConnectionHandler handler) {
+        handler.encoder().lifecycleManager(new StreamResetEncoder(handler));
+    }
+
+    @Override
+    public ChannelFuture resetStream(ChannelHandlerContext ctx, int streamId, long errorCode, ChannelPromise promise) {
+        var connection = handler.connection();
+        if (connection.remote().isValidStreamId(streamId) && !connection.streamMayHaveExisted(streamId)) {
+            try {
+                var _ = connection.remote().createStream(streamId, false);
+            } catch (Http2Exception ending) {
+                // The connection takes no more streams, and passes over what is sent on them.
+            }
+        }
+        return handler.resetStream(ctx, streamId, errorCode, promise);
+    }
+
+    @Override
+    public void closeStreamLocal(Http2Stream stream, ChannelFuture future) {
+        handler.closeStreamLocal(stream, future);
+    }
+
+    @Override
+    public void closeStreamRemote(Http2Stream stream, ChannelFuture future) {
+        handler.closeStreamRemote(stream, future);
+    }
+
+    @Override
+    public void closeStream(Http2Stream stream, ChannelFuture future) {
+        handler.closeStream(stream, future);
+    }
+
+    @Override
+    public ChannelFuture goAway(
+            ChannelHandlerContext ctx, int lastStreamId, long errorCode, ByteBuf debugData, ChannelPromise promise) {
+        return handler.goAway(ctx, lastStreamId, errorCode, debugData, promise);
+    }
+
+    /// Passes over what is said of each piece of data that waited for a stream when it closed: who wrote them is
+    /// told by their promises. gRPC would take every one for a stream that had to be ended, and close the
+    /// connection after some thousands.
+    @Override
+    public void onError(ChannelHandlerContext ctx, boolean outbound, Throwable cause) {
+        boolean isLeftOver = outbound
+                && cause instanceof Http2Exception.StreamException lost
+                && lost.error() == Http2Error.STREAM_CLOSED;
+        if (!isLeftOver) {
+            handler.onError(ctx, outbound, cause);
+        }
+    }
+}

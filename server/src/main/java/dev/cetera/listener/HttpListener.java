@@ -1,0 +1,147 @@
+package dev.cetera.listener;
+
+import dev.cetera.http.HttpPipeline;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http2.DirectServices;
+import dev.cetera.http2.ListenerContext;
+import dev.cetera.net.BindFailure;
+import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.ConnectionGate;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.Connections;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.SocketFiles;
+import dev.cetera.tls.ServerTls.Protocols;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// A bound address that speaks HTTP/1.1 alone, for those who measure. Shared.
+public final class HttpListener implements AutoCloseable {
+    private final Channel listening;
+    private final SocketAddress bound;
+    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    private final CompletableFuture<HttpRouter> opened = new CompletableFuture<>();
+
+    private HttpListener(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts times)
+            throws BindFailure {
+        bound = address.socket();
+        var gate = new ConnectionGate(opened);
+        var lines = new ListenerContext(
+                gate,
+                () -> opened.getNow(null),
+                gate,
+                List::of,
+                times,
+                connections,
+                Connections.newGroup(),
+                eventLoops.limit(),
+                eventLoops.handshakes(),
+                DirectServices.NONE,
+                eventLoops.unsent());
+        try {
+            SocketFiles.prepare(bound);
+        } catch (IOException failed) {
+            throw new BindFailure(SocketFiles.network(bound), address.shown(), failed);
+        }
+        var bootstrap = new ServerBootstrap()
+                .group(eventLoops.acceptors(), eventLoops.workers())
+                .channel(eventLoops.channelType(bound))
+                .handler(lines.limit())
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        connections.add(channel);
+                        channel.pipeline()
+                                .addLast(TlsDetector.of(address.guard(), lines, Protocols.HTTP_1, _ -> inside(lines)));
+                    }
+                });
+        if (bound instanceof InetSocketAddress) {
+            bootstrap.option(ChannelOption.SO_REUSEADDR, true);
+        }
+        var binding = bootstrap.bind(bound).awaitUninterruptibly();
+        var failure = binding.cause();
+        if (failure != null) {
+            throw new BindFailure(SocketFiles.network(bound), address.shown(), failure);
+        }
+        listening = binding.channel();
+    }
+
+    /// Makes way for HTTP's handlers.
+    private static ChannelHandler inside(ListenerContext lines) {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void handlerAdded(ChannelHandlerContext ctx) {
+                lines.heard().hold(ctx.channel());
+                var handlers = HttpPipeline.handlers(
+                        lines.pages(), List.of(), lines.times().requestMillis());
+                ctx.pipeline().addLast(new FirstByteTimeout(lines));
+                for (var handler : handlers) {
+                    ctx.pipeline().addLast(handler);
+                }
+                ctx.pipeline().remove(this);
+            }
+        };
+    }
+
+    /// Closes a connection that does not begin to say anything. Confined to the event loop.
+    private static final class FirstByteTimeout extends ChannelInboundHandlerAdapter {
+        private final ListenerContext lines;
+        private final ConnectionDeadline deadline;
+
+        FirstByteTimeout(ListenerContext lines) {
+            this.lines = lines;
+            this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext ctx) {
+            deadline.startWhenOpen(lines.heard(), ctx);
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ctx.fireChannelRead(message);
+            ctx.pipeline().remove(this);
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext ctx) {
+            deadline.stop();
+        }
+    }
+
+    /// Binds an address; connections wait until [#serve].
+    public static HttpListener bind(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts times)
+            throws BindFailure {
+        return new HttpListener(eventLoops, address, times);
+    }
+
+    public void serve(HttpRouter router) {
+        opened.complete(router);
+    }
+
+    /// Where it listens.
+    public SocketAddress address() {
+        return listening.localAddress();
+    }
+
+    @Override
+    public void close() {
+        listening.close().awaitUninterruptibly();
+        connections.close().awaitUninterruptibly();
+        SocketFiles.remove(bound);
+    }
+}

@@ -1,0 +1,363 @@
+package dev.cetera.listener;
+
+import dev.cetera.config.Config.KeepAlive;
+import dev.cetera.http.GracefulCloseHandler;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Response;
+import dev.cetera.http.ops.VersionEndpoint;
+import dev.cetera.http2.DirectServices;
+import dev.cetera.http2.ListenerContext;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.net.BindFailure;
+import dev.cetera.net.ConnectionGate;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.Connections;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.net.SocketFiles;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.group.ChannelGroup;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Sockets that carry gRPC and HTTP/1.1, each of them both: those for clients, or those for the other members.
+/// Calls run on the event loops. Shared.
+public final class MuxListener implements AutoCloseable {
+    /// Messages between etcd's limit and this many times it are still read, so that they can be refused in
+    /// etcd's words.
+    private static final int REFUSABLE = 4;
+
+    /// Metadata of a call. Netty refuses more than that by the call, and a quarter more by the connection, with the
+    /// calls of all who share it: so it is more than proxies let through when nothing is configured.
+    private static final int MAX_METADATA_BYTES = 64 * 1024;
+
+    /// Requests are taken as they are, as by etcd: a few compressed bytes could turn into the largest message.
+    private static final DecompressorRegistry AS_THEY_ARE =
+            DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
+
+    /// Calls that a client may give up within some time: a thousand a second, all of them at once if need be.
+    /// More is an attack, because a call that is begun and given up costs the client nothing.
+    private static final int MOST_RESETS = 10_000;
+
+    private static final int RESETS_SECONDS = 10;
+
+    private static final int BACKLOG = 1024;
+
+    /// Until the system asks over a silent connection whether the other side is still there, and between two such
+    /// questions; as etcd has it. What is on the way forgets connections that are silent for longer, and a client
+    /// that has lost its power says nothing any more.
+    private static final int PROBE_SECONDS = 30;
+
+    private static final long POLL_MILLIS = 10;
+
+    /// For answers over plain HTTP that the services have given and that are still on their way out. Streams, which
+    /// can't be told from them, have it too.
+    private static final long LAST_ANSWERS_MILLIS = 1000;
+
+    /// What etcd's gRPC library enforces when nothing is configured.
+    private static final long LIBRARY_MIN_TIME_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
+
+    private final List<Server> servers;
+    private final List<SocketAddress> files;
+    private final CompletableFuture<HttpRouter> opened;
+    private final DeferredRegistry services;
+    /// gRPC closes its own connections, and knows nothing of these.
+    private final ChannelGroup plain;
+    private final ChannelGroup grpc;
+
+    /// One address to bind, beside how the operator wrote it.
+    public record Address(SocketAddress socket, String shown, ListenerSecurity guard) {
+        /// For connections in the clear.
+        public Address(SocketAddress socket, String shown) {
+            this(socket, shown, ListenerSecurity.NONE);
+        }
+    }
+
+    /// What plain HTTP gets from a member that is not there yet. Its version is told at once in any case.
+    public enum StartupPolicy {
+        /// The member has no data: it has nothing to tell, and says so, or two that are founded at once would
+        /// wait for each other.
+        REFUSE,
+
+        /// The member has data and will be there soon: who asks had better wait.
+        WAIT;
+
+        private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
+
+        /// The routes of the peer port until `later` completes.
+        public HttpRouter router(CompletableFuture<HttpRouter> later) {
+            HttpRouter.Handler others = switch (this) {
+                case REFUSE -> (_, reply) -> reply.accept(NOT_JOINED);
+                case WAIT ->
+                    (request, reply) -> {
+                        var _ = later.thenAccept(router -> router.serve(request, reply));
+                    };
+            };
+            return new HttpRouter(Map.of("/version", VersionEndpoint.undecided(), "/", others));
+        }
+    }
+
+    private MuxListener(
+            List<Address> addresses,
+            List<Server> servers,
+            ListenerContext lines,
+            CompletableFuture<HttpRouter> opened,
+            DeferredRegistry services) {
+        this.servers = servers;
+        this.files = addresses.stream()
+                .map(Address::socket)
+                .filter(address -> !(address instanceof InetSocketAddress))
+                .toList();
+        this.plain = lines.plain();
+        this.grpc = lines.grpc();
+        this.opened = opened;
+        this.services = services;
+    }
+
+    /// Binds all addresses for clients; connections wait until [#serve].
+    ///
+    /// @param maxMessageBytes of a request; the services refuse what is larger
+    /// @param front           as of [#forMembers]
+    public static MuxListener forClients(
+            EventLoops eventLoops,
+            List<Address> addresses,
+            int maxMessageBytes,
+            KeepAlive keepAlive,
+            Metrics metrics,
+            Supplier<List<ChannelHandler>> front,
+            ConnectionTimeouts times)
+            throws BindFailure {
+        var opened = new CompletableFuture<HttpRouter>();
+        var services = new DeferredRegistry();
+        var gate = new ConnectionGate(opened);
+        var lines = new ListenerContext(
+                gate,
+                () -> opened.getNow(null),
+                gate,
+                front,
+                times,
+                Connections.newGroup(),
+                Connections.newGroup(),
+                eventLoops.limit(),
+                eventLoops.handshakes(),
+                new DirectServices(
+                        services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
+                eventLoops.unsent());
+        var bytes = new Bytes(metrics);
+        var servers = listen(
+                addresses,
+                address -> builder(eventLoops, address, maxMessageBytes, keepAlive, lines, services)
+                        .workerEventLoopGroup(eventLoops.workers())
+                        .addStreamTracerFactory(bytes));
+        return new MuxListener(addresses, servers, lines, opened, services);
+    }
+
+    /// Binds all addresses for the other members. Until [#serve] gRPC waits, and plain HTTP gets `startupPolicy`.
+    ///
+    /// @param maxMessageBytes of a gRPC request; the services refuse what is larger
+    /// @param startupPolicy           what can be answered before there is a member
+    /// @param front           makes the handlers that stand between HTTP's codec and the pages, for each
+    ///                        connection its own: they see every request as it arrives, may answer it
+    ///                        themselves (then it may last for ever), and pass on what is not theirs
+    public static MuxListener forMembers(
+            EventLoops eventLoops,
+            List<Address> addresses,
+            int maxMessageBytes,
+            StartupPolicy startupPolicy,
+            Supplier<List<ChannelHandler>> front,
+            ConnectionTimeouts times)
+            throws BindFailure {
+        var opened = new CompletableFuture<HttpRouter>();
+        var services = new DeferredRegistry();
+        var first = startupPolicy.router(opened);
+        var lines = new ListenerContext(
+                new ConnectionGate(CompletableFuture.completedFuture(first)),
+                () -> opened.getNow(first),
+                new ConnectionGate(opened),
+                front,
+                times,
+                Connections.newGroup(),
+                Connections.newGroup(),
+                eventLoops.membersLimit(),
+                eventLoops.membersHandshakes(),
+                DirectServices.uncounted(services),
+                eventLoops.unsent());
+        var servers = listen(
+                addresses,
+                address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, lines, services)
+                        .workerEventLoopGroup(eventLoops.members()));
+        return new MuxListener(addresses, servers, lines, opened, services);
+    }
+
+    /// All but the event loops.
+    private static NettyServerBuilder builder(
+            EventLoops eventLoops,
+            Address address,
+            int maxMessageBytes,
+            KeepAlive keepAlive,
+            ListenerContext lines,
+            DeferredRegistry services) {
+        var credentials = InternalNettyServerCredentials.create(ProtocolDetector.negotiator(lines, address.guard()));
+        var channels = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
+        var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
+                .bossEventLoopGroup(eventLoops.acceptors())
+                .channelFactory(() -> {
+                    var listening = channels.newChannel();
+                    listening.pipeline().addLast(lines.limit());
+                    return listening;
+                })
+                .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
+                .directExecutor()
+                .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) REFUSABLE * maxMessageBytes))
+                .maxInboundMetadataSize(MAX_METADATA_BYTES)
+                .decompressorRegistry(AS_THEY_ARE)
+                .maxRstFramesPerWindow(MOST_RESETS, RESETS_SECONDS)
+                .handshakeTimeout(1, TimeUnit.DAYS) // the sniffer has its own, which counts from when the port is open
+                .fallbackHandlerRegistry(services);
+        if (address.socket() instanceof InetSocketAddress) {
+            builder.withOption(ChannelOption.SO_REUSEADDR, true);
+            EventLoops.probing().forEach(option -> builder.withChildOption(option, PROBE_SECONDS));
+        }
+        pings(builder, keepAlive);
+        return builder;
+    }
+
+    /// One server for each address; none is left behind when one can't be bound.
+    private static List<Server> listen(List<Address> addresses, Function<Address, NettyServerBuilder> builder)
+            throws BindFailure {
+        var servers = new ArrayList<Server>();
+        for (var address : addresses) {
+            try {
+                SocketFiles.prepare(address.socket());
+                var server = builder.apply(address).build();
+                servers.add(server); // before it starts: gRPC keeps all that were built until they are shut down
+                var _ = server.start();
+            } catch (IOException failed) {
+                servers.forEach(Server::shutdownNow);
+                throw new BindFailure(SocketFiles.network(address.socket()), address.shown(), failed);
+            }
+        }
+        return List.copyOf(servers);
+    }
+
+    private static void pings(NettyServerBuilder builder, KeepAlive keepAlive) {
+        long minTime = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
+        builder.permitKeepAliveTime(minTime, TimeUnit.NANOSECONDS).permitKeepAliveWithoutCalls(false);
+        if (keepAlive.intervalNanos() > 0 && keepAlive.timeoutNanos() > 0) {
+            builder.keepAliveTime(keepAlive.intervalNanos(), TimeUnit.NANOSECONDS)
+                    .keepAliveTimeout(keepAlive.timeoutNanos(), TimeUnit.NANOSECONDS);
+        } else {
+            builder.keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /// Lets the waiting connections in.
+    public void serve(HandlerRegistry registry, HttpRouter router) {
+        services.registry = registry;
+        opened.complete(router);
+    }
+
+    /// Those that have a port, in the order in which they were given.
+    public List<InetSocketAddress> addresses() {
+        return servers.stream()
+                .flatMap(server -> server.getListenSockets().stream())
+                .filter(InetSocketAddress.class::isInstance)
+                .map(InetSocketAddress.class::cast)
+                .toList();
+    }
+
+    /// Takes no more connections and calls, waits for those under way that end by themselves, and cuts off the
+    /// rest: streams have no end to wait for.
+    ///
+    /// @param ending how many calls are under way that will end
+    public void drain(long graceMillis, LongSupplier ending) throws InterruptedException {
+        servers.forEach(Server::shutdown);
+        plain.forEach(GracefulCloseHandler::leave);
+        var plainEnded = plain.newCloseFuture();
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
+        for (var server : servers) {
+            while (ending.getAsLong() > 0
+                    && System.nanoTime() < deadline
+                    && !server.awaitTermination(POLL_MILLIS, TimeUnit.MILLISECONDS)) {}
+        }
+        while (ending.getAsLong() > 0 && System.nanoTime() < deadline && !plainEnded.await(POLL_MILLIS)) {}
+        var _ = plainEnded.await(LAST_ANSWERS_MILLIS);
+        close();
+    }
+
+    @Override
+    public void close() {
+        servers.forEach(Server::shutdown); // or who is cut off could come back, again and again
+        // Without a word: gRPC would end each stream with a code by which clients think that they gave up themselves.
+        Connections.abortAll(grpc);
+        servers.forEach(Server::shutdownNow);
+        plain.close().awaitUninterruptibly();
+        files.forEach(SocketFiles::remove);
+    }
+
+    /// The services, which are made only after the port is bound. Shared.
+    private static final class DeferredRegistry extends HandlerRegistry {
+        private volatile @Nullable HandlerRegistry registry;
+
+        @Override
+        public List<ServerServiceDefinition> getServices() {
+            var known = registry;
+            return known == null ? List.of() : known.getServices();
+        }
+
+        @Override
+        public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
+            var known = registry;
+            return known == null ? null : known.lookupMethod(methodName, authority);
+        }
+    }
+
+    /// Counts the bytes of messages. One instance serves all calls, having no state of its own.
+    private static final class Bytes extends ServerStreamTracer.Factory {
+        private final ServerStreamTracer tracer;
+
+        Bytes(Metrics metrics) {
+            tracer = new ServerStreamTracer() {
+                @Override
+                public void inboundUncompressedSize(long bytes) {
+                    metrics.server.clientReceivedBytes.add(bytes);
+                }
+
+                @Override
+                public void outboundUncompressedSize(long bytes) {
+                    metrics.server.clientSentBytes.add(bytes);
+                }
+            };
+        }
+
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
+            return tracer;
+        }
+    }
+}

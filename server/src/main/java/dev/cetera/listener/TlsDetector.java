@@ -1,0 +1,128 @@
+package dev.cetera.listener;
+
+import dev.cetera.http2.ListenerContext;
+import dev.cetera.logs.Log;
+import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.Connections;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.tls.HandshakeErrors;
+import dev.cetera.tls.ServerTls;
+import dev.cetera.tls.ServerTls.Protocols;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/// The first to see a connection at an address with TLS: its first byte says whether a handshake begins.
+/// Who sends nothing in time is cut off. Confined to the connection's event loop.
+final class TlsDetector extends ByteToMessageDecoder {
+    private static final Log LOG = Log.of("embed");
+    /// The record type of a handshake.
+    private static final int HANDSHAKE = 22;
+
+    private final ServerTls tls;
+    private final ListenerSecurity.Clear clear;
+    private final ListenerContext lines;
+    private final Protocols protocols;
+    private final HandlerFactory handlerFactory;
+    private final ConnectionDeadline deadline;
+    private boolean decided;
+
+    /// Makes the handler of those who are in.
+    @FunctionalInterface
+    interface HandlerFactory {
+        /// Called when it is clear that the connection may come in.
+        ///
+        /// @param session null without TLS
+        ChannelHandler handler(@Nullable SSLSession session);
+    }
+
+    private TlsDetector(
+            ServerTls tls,
+            ListenerSecurity.Clear clear,
+            ListenerContext lines,
+            Protocols protocols,
+            HandlerFactory handlerFactory) {
+        this.tls = tls;
+        this.protocols = protocols;
+        this.clear = clear;
+        this.lines = lines;
+        this.handlerFactory = handlerFactory;
+        this.deadline = new ConnectionDeadline(lines.times().firstBytesMillis());
+    }
+
+    /// The first handler of a new connection.
+    static ChannelHandler of(
+            ListenerSecurity listenerSecurity,
+            ListenerContext lines,
+            Protocols protocols,
+            HandlerFactory handlerFactory) {
+        var tls = listenerSecurity.tls();
+        return tls == null
+                ? handlerFactory.handler(null)
+                : new TlsDetector(tls, listenerSecurity.clear(), lines, protocols, handlerFactory);
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        lines.heard().hold(ctx.channel());
+        deadline.startWhenOpen(lines.heard(), ctx);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (!ProtocolDetector.isAnnouncement(event)) {
+            ctx.fireUserEventTriggered(event);
+        }
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+        if (decided || !in.isReadable()) {
+            return;
+        }
+        decided = true;
+        deadline.stop();
+        var pipeline = ctx.pipeline();
+        if (in.getByte(in.readerIndex()) == HANDSHAKE) {
+            // Nothing is computed for those who were cut off while they waited for it: others wait behind them.
+            Executor whileOpen = task -> lines.handshakes().execute(() -> {
+                if (ctx.channel().isOpen()) {
+                    task.run();
+                }
+            });
+            var handler = tls.newHandler(
+                    ctx.alloc(), protocols, whileOpen, lines.times().firstBytesMillis());
+            pipeline.addAfter(ctx.name(), null, new ClientCertVerifier(tls, handlerFactory));
+            pipeline.addAfter(ctx.name(), null, handler);
+            pipeline.remove(this); // hands on what it has read
+        } else if (clear == ListenerSecurity.Clear.SERVED) {
+            pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
+            pipeline.remove(this);
+        } else {
+            reject(ctx.channel(), new NotSslRecordException(), null);
+            in.skipBytes(in.readableBytes());
+        }
+    }
+
+    static void reject(Channel channel, Throwable why, @Nullable SSLSession session) {
+        LOG.info(HandshakeErrors.line(Connections.remoteAddress(channel), why, session));
+        var _ = channel.close();
+    }
+
+    @Override
+    protected void handlerRemoved0(ChannelHandlerContext ctx) {
+        deadline.stop();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        var _ = ctx.close(); // broken before it said anything
+    }
+}

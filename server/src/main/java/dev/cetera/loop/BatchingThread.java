@@ -1,0 +1,73 @@
+package dev.cetera.loop;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// A thread that works in rounds, and says itself where one ends. What is put off waits until then, or until
+/// something is put off that comes a millisecond later. Dies with the JVM.
+///
+/// Shared: what is put off may run on any thread.
+public final class BatchingThread extends Thread implements BatchScope {
+    private static final long MOST_NANOS = 1_000_000;
+
+    private final Consumer<BatchingThread> work;
+
+    @GuardedBy("putOff")
+    private final List<Runnable> putOff = new ArrayList<>();
+
+    @GuardedBy("putOff")
+    private long sinceNanos;
+
+    /// @param work given this thread; its last round ends with it
+    public BatchingThread(String name, Consumer<BatchingThread> work) {
+        super(name);
+        this.work = work;
+        setDaemon(true);
+    }
+
+    @Override
+    public void run() {
+        try {
+            work.accept(this);
+        } finally {
+            endRound();
+        }
+    }
+
+    @Override
+    public void atItsEnd(Runnable what) {
+        synchronized (putOff) {
+            if (putOff.isEmpty()) {
+                sinceNanos = System.nanoTime();
+            }
+            if (!putOff.contains(what)) {
+                putOff.add(what);
+            }
+        }
+        endLateRound();
+    }
+
+    /// Called by the thread's own work.
+    public void endRound() {
+        takePutOff(0).forEach(Runnable::run);
+    }
+
+    /// Runs what has been put off for too long. Called by others now and then: one piece of work may keep this
+    /// thread for seconds, and what came before must not wait for it.
+    void endLateRound() {
+        takePutOff(MOST_NANOS).forEach(Runnable::run);
+    }
+
+    private List<Runnable> takePutOff(long afterNanos) {
+        synchronized (putOff) {
+            if (putOff.isEmpty() || System.nanoTime() - sinceNanos < afterNanos) {
+                return List.of();
+            }
+            var taken = List.copyOf(putOff);
+            putOff.clear();
+            return taken;
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package dev.cetera.loop;
+
+/// The clocks of one member; handed in, so that a simulator can own them.
+public interface TimeSource {
+    /// Monotonic, in nanoseconds from an arbitrary origin.
+    long nanos();
+
+    /// Since 1970, in nanoseconds.
+    long unixNanos();
+
+    static TimeSource system() {
+        return new TimeSource() {
+            @Override
+            public long nanos() {
+                return System.nanoTime();
+            }
+
+            @Override
+            public long unixNanos() {
+                return System.currentTimeMillis() * 1_000_000;
+            }
+        };
+    }
+}

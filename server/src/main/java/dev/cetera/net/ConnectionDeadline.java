@@ -1,0 +1,47 @@
+package dev.cetera.net;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Closes a connection when its time is over. Confined to the event loop.
+public final class ConnectionDeadline {
+    private final long millis;
+    private @Nullable Future<?> timer;
+    private boolean stopped;
+
+    public ConnectionDeadline(long millis) {
+        this.millis = millis;
+    }
+
+    /// Starts afresh.
+    public void start(ChannelHandlerContext ctx) {
+        stop();
+        stopped = false;
+        timer = ctx.executor()
+                .schedule(
+                        () -> {
+                            var _ = ctx.close();
+                        },
+                        millis,
+                        TimeUnit.MILLISECONDS);
+    }
+
+    /// Starts when the connection is let in, unless it was stopped before.
+    public void startWhenOpen(ConnectionGate gate, ChannelHandlerContext ctx) {
+        gate.whenOpen(ctx.channel(), () -> {
+            if (!stopped && !ctx.isRemoved()) {
+                start(ctx);
+            }
+        });
+    }
+
+    public void stop() {
+        stopped = true;
+        if (timer != null) {
+            timer.cancel(false);
+            timer = null;
+        }
+    }
+}

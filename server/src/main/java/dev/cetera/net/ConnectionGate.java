@@ -1,0 +1,71 @@
+package dev.cetera.net;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.Channel;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Holds connections back until the member can serve: they are accepted, but nothing is read from them. Nothing is
+/// kept of those that end before. Guarded by itself.
+public final class ConnectionGate {
+    /// What the connections do when it opens.
+    @GuardedBy("this")
+    private final Map<Channel, List<Runnable>> waiting = new HashMap<>();
+
+    @GuardedBy("this")
+    private boolean open;
+
+    public ConnectionGate(CompletableFuture<?> opened) {
+        var _ = opened.whenComplete((_, _) -> open());
+    }
+
+    public synchronized boolean isOpen() {
+        return open;
+    }
+
+    private void open() {
+        Map<Channel, List<Runnable>> all;
+        synchronized (this) {
+            open = true;
+            all = Map.copyOf(waiting);
+            waiting.clear();
+        }
+        all.forEach((connection, its) -> its.forEach(connection.eventLoop()::execute));
+    }
+
+    /// Called on the channel's event loop while its pipeline is built.
+    public void hold(Channel connection) {
+        if (!isOpen()) {
+            connection.config().setAutoRead(false);
+            whenOpen(connection, () -> connection.config().setAutoRead(true));
+        }
+    }
+
+    /// Runs something on the connection's event loop as soon as this is open, unless the connection has ended by then.
+    public void whenOpen(Channel connection, Runnable what) {
+        if (!waits(connection, what)) {
+            connection.eventLoop().execute(what);
+        }
+    }
+
+    private synchronized boolean waits(Channel connection, Runnable what) {
+        if (open) {
+            return false;
+        }
+        var its = waiting.get(connection);
+        if (its == null) {
+            its = new ArrayList<>();
+            waiting.put(connection, its);
+            connection.closeFuture().addListener(_ -> forget(connection));
+        }
+        its.add(what);
+        return true;
+    }
+
+    private synchronized void forget(Channel connection) {
+        waiting.remove(connection);
+    }
+}

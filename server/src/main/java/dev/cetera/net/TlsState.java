@@ -1,0 +1,28 @@
+package dev.cetera.net;
+
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/// What a connection's handlers can know of its encryption. gRPC's calls find the same session in their
+/// attribute `Grpc.TRANSPORT_ATTR_SSL_SESSION`.
+public final class TlsState {
+    private static final AttributeKey<SSLSession> SESSION = AttributeKey.valueOf(TlsState.class, "session");
+
+    private TlsState() {}
+
+    /// Whether the connection is by TLS; its handshake is over by the time there is something to serve.
+    public static boolean isOn(Channel channel) {
+        return session(channel) != null;
+    }
+
+    /// Null without TLS.
+    public static @Nullable SSLSession session(Channel channel) {
+        return channel.attr(SESSION).get();
+    }
+
+    public static void begin(Channel channel, @Nullable SSLSession session) {
+        channel.attr(SESSION).set(session);
+    }
+}

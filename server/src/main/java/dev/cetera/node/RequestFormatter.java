@@ -1,0 +1,121 @@
+package dev.cetera.node;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import java.util.List;
+
+/// How the log shows requests: with their keys, and without values, passwords and tokens.
+public final class RequestFormatter {
+    /// A request may be as large as a megabyte; nobody reads more of it than this.
+    private static final int MAX_CHARS = 1_024;
+
+    private RequestFormatter() {}
+
+    /// What a client asks of keys; empty for all other requests.
+    public static String shown(Message request) {
+        return cut(
+                switch (request) {
+                    case RangeRequest range -> of(range);
+                    case PutRequest put -> of(put);
+                    case DeleteRangeRequest delete -> of(delete);
+                    case TxnRequest txn -> of(txn);
+                    default -> "";
+                });
+    }
+
+    public static String of(InternalRaftRequest request) {
+        var head = "header:<ID:" + Long.toUnsignedString(request.getHeader().getID()) + " > ";
+        if (request.hasPut()) {
+            return head + "put:<" + of(request.getPut()) + ">";
+        }
+        if (request.hasTxn()) {
+            return head + "txn:<" + of(request.getTxn()) + ">";
+        }
+        // Everything else carries no values.
+        return head
+                + TextFormat.printer()
+                        .emittingSingleLine(true)
+                        .printToString(withoutSecrets(request.toBuilder().clearHeader()));
+    }
+
+    private static InternalRaftRequest withoutSecrets(InternalRaftRequest.Builder request) {
+        if (request.hasAuthenticate()) {
+            request.getAuthenticateBuilder().clearPassword().clearSimpleToken();
+        }
+        if (request.hasAuthUserAdd()) {
+            request.getAuthUserAddBuilder().clearPassword().clearHashedPassword();
+        }
+        if (request.hasAuthUserChangePassword()) {
+            request.getAuthUserChangePasswordBuilder().clearPassword().clearHashedPassword();
+        }
+        return request.build();
+    }
+
+    private static String of(PutRequest put) {
+        return text("key", put.getKey()) + "value_size:" + put.getValue().size() + " "
+                + (put.getLease() == 0 ? "" : "lease:" + put.getLease() + " ");
+    }
+
+    public static String of(RangeRequest range) {
+        return text("key", range.getKey())
+                + text("range_end", range.getRangeEnd())
+                + (range.getLimit() == 0 ? "" : "limit:" + range.getLimit() + " ")
+                + (range.getRevision() == 0 ? "" : "revision:" + range.getRevision() + " ");
+    }
+
+    private static String of(DeleteRangeRequest delete) {
+        return text("key", delete.getKey()) + text("range_end", delete.getRangeEnd());
+    }
+
+    public static String of(TxnRequest txn) {
+        var text = new StringBuilder();
+        for (var compare : txn.getCompareList()) {
+            text.append("compare:<target:")
+                    .append(compare.getTarget())
+                    .append(' ')
+                    .append(text("key", compare.getKey()))
+                    .append("> ");
+        }
+        append("success", txn.getSuccessList(), text);
+        append("failure", txn.getFailureList(), text);
+        return text.toString();
+    }
+
+    private static void append(String branch, List<RequestOp> ops, StringBuilder text) {
+        for (var op : ops) {
+            text.append(branch).append(":<");
+            switch (op.getRequestCase()) {
+                case REQUEST_PUT ->
+                    text.append("request_put:<").append(of(op.getRequestPut())).append("> ");
+                case REQUEST_RANGE ->
+                    text.append("request_range:<")
+                            .append(of(op.getRequestRange()))
+                            .append("> ");
+                case REQUEST_DELETE_RANGE ->
+                    text.append("request_delete_range:<")
+                            .append(of(op.getRequestDeleteRange()))
+                            .append("> ");
+                case REQUEST_TXN ->
+                    text.append("request_txn:<").append(of(op.getRequestTxn())).append("> ");
+                case REQUEST_NOT_SET -> {}
+            }
+            text.append("> ");
+        }
+    }
+
+    private static String text(String name, ByteString bytes) {
+        return bytes.isEmpty() ? "" : name + ":\"" + TextFormat.escapeBytes(bytes) + "\" ";
+    }
+
+    /// No more of it than anybody reads.
+    public static String cut(String text) {
+        return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "...";
+    }
+}

@@ -1,0 +1,87 @@
+package dev.cetera.node.apply;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.node.Callback;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+
+/// Waits until this member has applied an entry: the last one that was committed when somebody asked, or the one
+/// that a token names.
+///
+/// Guarded by its own lock; answers are given outside of it.
+public final class AppliedIndexWaiters {
+    /// As long as etcd lets another member wait.
+    private static final long TIMEOUT_NANOS = 1_000_000_000;
+
+    private record Waiter(long index, long deadlineNanos, Callback<Long> answer) {}
+
+    private final int most;
+
+    // ---- guarded by this ----
+    private final PriorityQueue<Waiter> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
+    private long applied;
+    private boolean stopping;
+
+    /// @param most who may wait at once
+    public AppliedIndexWaiters(int most) {
+        this.most = most;
+    }
+
+    /// Who has nothing to wait for is answered, however many wait.
+    ///
+    /// @param callback the applied index; refused with `TIMED_OUT` after a second
+    public void await(long index, long nowNanos, Callback<Long> callback) {
+        long reached;
+        Refusal refusal;
+        synchronized (this) {
+            reached = applied;
+            boolean full = reached < index && waiting.size() >= most;
+            refusal = stopping ? Refusal.STOPPED : full ? Refusal.TOO_MANY_REQUESTS : null;
+            if (reached < index && refusal == null) {
+                waiting.add(new Waiter(index, nowNanos + TIMEOUT_NANOS, callback));
+                return;
+            }
+        }
+        if (refusal != null) {
+            callback.refused(refusal);
+        } else {
+            callback.done(reached);
+        }
+    }
+
+    public void applied(long index) {
+        List<Waiter> free = List.of();
+        synchronized (this) {
+            applied = index;
+            var first = waiting.peek();
+            if (first != null && first.index() <= index) {
+                free = new ArrayList<>();
+                for (var next = first; next != null && next.index() <= index; next = waiting.peek()) {
+                    free.add(waiting.remove());
+                }
+            }
+        }
+        free.forEach(one -> one.answer().done(index));
+    }
+
+    public void expire(long nowNanos) {
+        var late = new ArrayList<Waiter>();
+        synchronized (this) {
+            waiting.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && late.add(one));
+        }
+        late.forEach(one -> one.answer().refused(Refusal.TIMED_OUT));
+    }
+
+    /// Refuses all, and all that come later.
+    public void close() {
+        List<Waiter> rest;
+        synchronized (this) {
+            stopping = true;
+            rest = List.copyOf(waiting);
+            waiting.clear();
+        }
+        rest.forEach(one -> one.answer().refused(Refusal.STOPPED));
+    }
+}

@@ -1,0 +1,119 @@
+package dev.cetera.node.apply;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.apply.ApplyResult;
+import dev.cetera.config.GoDuration;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.RawRangeResponse;
+import dev.cetera.node.RequestFormatter;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.schema.KeyValue;
+import java.io.IOException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The lines about requests that took long or were refused when applied, as operators of etcd look for them.
+public final class SlowRequestLogger {
+    /// Etcd's measure of what is worth a line.
+    private static final long WARN_NANOS = 100_000_000;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private SlowRequestLogger() {}
+
+    /// Whether a request took so long that it is worth a line.
+    public static boolean isSlow(long tookNanos) {
+        return tookNanos > WARN_NANOS;
+    }
+
+    public static void tellOfSlowApply(long tookNanos, Entry entry, ApplyResult applied) throws IOException {
+        if (entry.type() != EntryType.NORMAL) {
+            return;
+        }
+        var outcome = outcome(applied);
+        if (outcome != null && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3 payload) {
+            warn("", RequestFormatter.of(payload.request()), result(outcome), tookNanos);
+        }
+    }
+
+    private static @Nullable Outcome<? extends Message> outcome(ApplyResult applied) {
+        return switch (applied) {
+            case ApplyResult.Request request -> request.outcome();
+            case ApplyResult.Account account -> account.outcome();
+            case ApplyResult.Compacting compacting -> compacting.outcome();
+            case ApplyResult.Revoked revoked -> revoked.outcome();
+            case ApplyResult.Nothing _,
+                    ApplyResult.NewTerm _,
+                    ApplyResult.V2Applied _,
+                    ApplyResult.Configuration _,
+                    ApplyResult.Reconfiguration _ -> null;
+        };
+    }
+
+    /// Why a request was refused when it was applied; null when it was not.
+    static @Nullable Refusal refusal(ApplyResult applied) {
+        return outcome(applied) instanceof Outcome.Refused<? extends Message>(var why) ? why : null;
+    }
+
+    static void tellOfRefusedApply(long tookNanos, Entry entry, Refusal why) throws IOException {
+        if (EntryPayload.decode(entry.data()) instanceof EntryPayload.V3 payload) {
+            LOG.warning("failed to apply request,took " + GoDuration.text(tookNanos) + ",request "
+                    + RequestFormatter.cut(RequestFormatter.of(payload.request())) + ",resp ,err is " + why.text());
+        }
+    }
+
+    public static void tellOfSlowRange(long tookNanos, RangeRequest request, RawRangeResponse found) {
+        warn("read-only range ", RequestFormatter.of(request), result(found), tookNanos);
+    }
+
+    public static void tellOfSlowRange(long tookNanos, RangeRequest request, Refusal why) {
+        warn("read-only range ", RequestFormatter.of(request), "error:" + why.text(), tookNanos);
+    }
+
+    public static void tellOfSlowTxn(long tookNanos, TxnRequest request, TxnResponse response) {
+        var counts = response.getResponsesList().stream()
+                .map(one -> "range_response_count:" + one.getResponseRange().getKvsCount())
+                .collect(Collectors.joining(" "));
+        var result = "responses:<" + counts + "> size:" + response.getSerializedSize();
+        warn("read-only range ", RequestFormatter.of(request), result, tookNanos);
+    }
+
+    private static void warn(String kind, String request, String result, long tookNanos) {
+        LOG.warning(kind + "request " + quoted(request) + " with result " + quoted(result) + " took too long ("
+                + GoDuration.text(tookNanos) + ") to execute");
+    }
+
+    private static String quoted(String text) {
+        return '"' + RequestFormatter.cut(text).replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    }
+
+    /// The size is that of the message as etcd has it at this point: with nothing but the revision in its header.
+    private static String result(RawRangeResponse found) {
+        var rest = found.rest();
+        long kvs = rest == null
+                ? found.kvs().stream().mapToLong(KeyValue::listedBytes).sum()
+                : rest.bytes();
+        var others = RangeResponse.newBuilder()
+                .setHeader(ResponseHeader.newBuilder().setRevision(found.revision()))
+                .setMore(found.more())
+                .setCount(found.count())
+                .build();
+        return "range_response_count:" + found.number() + " size:" + (kvs + others.getSerializedSize());
+    }
+
+    private static String result(Outcome<? extends Message> outcome) {
+        return switch (outcome) {
+            case Outcome.Done<? extends Message>(var response) -> "size:" + response.getSerializedSize();
+            case Outcome.Refused<? extends Message>(var why) -> "error:" + why.text();
+        };
+    }
+}

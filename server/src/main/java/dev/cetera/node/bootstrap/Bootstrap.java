@@ -1,0 +1,427 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.auth.CredentialProviders;
+import dev.cetera.cluster.ClusterVersion;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
+import dev.cetera.config.Clustering;
+import dev.cetera.config.Release;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.lease.Lessor;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.ChangeListener;
+import dev.cetera.mvcc.Compaction;
+import dev.cetera.node.StartException;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.HardState;
+import dev.cetera.raft.RecoveredState;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.schema.Backend;
+import dev.cetera.snap.Snapshots;
+import dev.cetera.v2.V2FormatException;
+import dev.cetera.v2.V2Store;
+import dev.cetera.wal.Wal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Opens a data directory, or makes it: whoever has a log is an existing member and goes on from its files,
+/// whatever the flags say; who has none founds a cluster or joins one.
+public final class Bootstrap {
+    /// How the log says that no segment of it begins early enough.
+    private static final String SEGMENT_MISSING = "wal: file not found";
+
+    /// How many entries a log may lack that its database holds. A damaged database may name any index, and entries
+    /// of the log that it does not hold would be taken for ones that it does.
+    private static final long MAX_MISSING_ENTRIES = 100_000;
+
+    /// A member ready to go on.
+    ///
+    /// @param unfinished a compaction that the last stop cut short
+    /// @param recovered  for the raft machine
+    /// @param remotes    members that it can't know from its own log yet
+    public record Result(
+            long memberId,
+            long clusterId,
+            StateMachine machine,
+            @Nullable Compaction unfinished,
+            RecoveredState recovered,
+            Wal wal,
+            Disk disk,
+            Snapshots snapshots,
+            List<Member> remotes)
+            implements Closeable {
+        /// Lets go of the files, for whoever can't go on from here.
+        @Override
+        public void close() throws IOException {
+            try (wal) {
+                machine.backend().close();
+            }
+        }
+    }
+
+    public static final ClusterVersion RELEASE =
+            new ClusterVersion(Release.CURRENT.major(), Release.CURRENT.minor(), Release.CURRENT.patch());
+
+    private static final Log LOG = Log.of("etcdserver");
+    private static final Log WAL_LOG = Log.of("wal");
+    private static final Log SNAP_LOG = Log.of("snap");
+
+    private final Disk disk;
+    private final MemberConfig config;
+    private final ChangeListener watchers;
+    private final CredentialProviders credentialProviders;
+    private final NodeEnvironment around;
+    private final Snapshots snapshots;
+
+    /// Open files that a failed start must close.
+    private final List<Closeable> opened = new ArrayList<>();
+
+    private Bootstrap(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around) {
+        this.disk = disk;
+        this.around = around;
+        this.config = config;
+        this.watchers = watchers;
+        this.credentialProviders = new CredentialProviders(around.hashing(), around.tokens());
+        this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
+    }
+
+    /// @throws StartException when the directory or the flags don't allow it
+    /// @throws IOException    when the disk fails or a file is damaged
+    public static Result open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
+            throws IOException {
+        var bootstrap = new Bootstrap(disk, config, watchers, environment);
+        boolean booted = false;
+        try {
+            bootstrap.prepareDirectories();
+            var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart() : bootstrap.begin();
+            booted = true;
+            return member;
+        } finally {
+            if (!booted) {
+                bootstrap.closeOpened();
+            }
+        }
+    }
+
+    private <T extends Closeable> T opened(T file) {
+        opened.add(file);
+        return file;
+    }
+
+    /// Lets go of the locks of a start that has failed; why it failed is more important than what this meets.
+    private void closeOpened() {
+        for (var file : opened) {
+            try {
+                file.close();
+            } catch (IOException second) {
+                LOG.warning("failed to close a file (" + second.getMessage() + ")");
+            }
+        }
+    }
+
+    private void prepareDirectories() throws IOException {
+        makeWritable(config.dataDir(), "cannot access data directory: ");
+        makeWritable(config.memberDir(), "cannot access member directory: ");
+        makeWritable(config.snapDir(), "create snapshot directory error: ");
+        var ownWalDir = config.walDir();
+        var above = ownWalDir == null ? null : ownWalDir.toAbsolutePath().getParent();
+        if (above != null) {
+            createDurably(above);
+        }
+    }
+
+    private void makeWritable(Path dir, String complaint) throws StartException {
+        try {
+            DirPermissionCheck.lookFor(disk, dir);
+            createDurably(dir);
+            var probe = dir.resolve(".touch");
+            disk.open(probe, OpenMode.CREATE).close();
+            disk.delete(probe);
+        } catch (IOException refused) {
+            throw new StartException(complaint + IoErrors.of(refused), refused);
+        }
+    }
+
+    /// A directory whose entry the next power loss takes away would take all files in it along. An earlier
+    /// start that was killed may have made it and not come to this, so that it is there says nothing. But
+    /// what can't be written to has not got its entry from us, and a file system that can only be read refuses the
+    /// sync.
+    private void createDurably(Path dir) throws IOException {
+        disk.createDirectories(dir);
+        var above = dir.toAbsolutePath().getParent();
+        while (above != null && disk.isWritable(above)) {
+            try {
+                disk.syncDirectory(above);
+            } catch (AccessDeniedException _) {
+                // What we may not read we have not made, nor what is above it.
+                return;
+            }
+            above = above.getParent();
+        }
+    }
+
+    // ---- a new member ----
+
+    private Result begin() throws IOException {
+        var initialState = switch (config.clustering().beginning()) {
+            case FOUND -> new NewCluster(config, around).begin();
+            case JOIN -> new ExistingCluster(config, around).begin();
+        };
+        LOG.info("starting member " + MemberId.text(initialState.memberId()) + " in cluster "
+                + MemberId.text(initialState.clusterId()));
+        // As in etcd the backend is there before the log: a log is what makes an existing member.
+        var backend = opened(Backend.open(disk, config.backendFile(), config.shrinking()));
+        if (backend.consistentIndex() != 0) {
+            // Its first entries would be taken for those that this file contains, and never be applied.
+            throw new StartException("database file (" + config.backendFile() + ") holds entries up to index "
+                    + backend.consistentIndex() + ", and there is no log in " + config.logDir());
+        }
+        disk.syncDirectory(config.snapDir());
+        var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
+        var wal = opened(Wal.create(disk, config.logDir(), metadata, around.walOptions()));
+        var legacy = new V2Store();
+        var machine = machine(backend, legacy, new Members(legacy));
+        return new Result(
+                initialState.memberId(),
+                initialState.clusterId(),
+                machine.machine(),
+                machine.unfinished(),
+                writeFirstEntries(wal, initialState),
+                wal,
+                disk,
+                snapshots,
+                initialState.remotes());
+    }
+
+    /// Every founder's log begins with all founders as members, already committed. That of a member that joins
+    /// is empty.
+    private static RecoveredState writeFirstEntries(Wal wal, InitialState initialState) throws IOException {
+        var entries = new ArrayList<Entry>();
+        for (ConfChange change : initialState.founders()) {
+            entries.add(new Entry(1, entries.size() + 1, EntryType.CONF_CHANGE, RaftCodec.encode(change)));
+        }
+        var hardState = new HardState(1, 0, entries.size());
+        wal.append(hardState, entries);
+        wal.sync();
+        return new RecoveredState(hardState, SnapshotMeta.NONE, entries, 0);
+    }
+
+    // ---- a member that was here before ----
+
+    /// Where the newest snapshot was damaged, the log may have forgotten what an older one, or none, needs, or
+    /// never have had it, where that snapshot was received: then the snapshot is what is to be told of.
+    private Wal.Opened openLog(Wal.SnapshotMark mark) throws IOException {
+        try {
+            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, around.walOptions());
+        } catch (IOException refused) {
+            var setAside = snapshots.setAside();
+            boolean mayFollow = refused instanceof CorruptionException
+                    || String.valueOf(refused.getMessage()).endsWith(SEGMENT_MISSING);
+            if (setAside.isEmpty() || !mayFollow) {
+                throw refused;
+            }
+            throw new IOException(refused.getMessage() + "; damaged snapshots: " + setAside, refused);
+        }
+    }
+
+    private Result restart() throws IOException {
+        var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
+        var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
+        var legacy = new V2Store();
+        var members = new Members(legacy);
+        if (snapshot != null) {
+            recoverLegacy(snapshot, legacy, members);
+        } else if (!disk.exists(config.backendFile())) {
+            requireWhatWasRestored(valid);
+        }
+        var backend =
+                opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
+        var mark = snapshot == null
+                ? Wal.SnapshotMark.NONE
+                : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
+        var log = openLog(mark);
+        var wal = opened(log.wal());
+        // Only now: without the locks it might be the work of a member that is running.
+        snapshots.removeLeftovers(mark.index());
+        var replay = log.replay();
+        long memberId = replay.metadata().nodeId();
+        long clusterId = replay.metadata().clusterId();
+        var recovered = new RecoveredState(
+                replay.hardState(),
+                snapshot == null ? SnapshotMeta.NONE : snapshot.meta(),
+                following(mark, replay.entries()),
+                mark.index());
+        if (beginningWasCutShort(recovered)) {
+            recovered = writeFirstEntries(wal, beginningOf(replay.metadata()));
+        }
+        var machine = machine(backend, legacy, members);
+        if (isLeftBehind(memberId, recovered, backend, legacy)) {
+            recovered = goOnBehind(wal, recovered, machine.machine());
+        }
+        recovered = switch (config.clustering().restart()) {
+            case AS_MEMBER -> {
+                LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
+                        + " at commit index " + recovered.hardState().commit());
+                yield recovered;
+            }
+            case ALONE -> forceAlone(wal, memberId, clusterId, recovered, backend.consistentIndex(), legacy);
+        };
+        // What a founder's log begins with is committed; one that joined knows nobody before it is given something.
+        boolean knowsNobody = recovered.hardState().commit() == 0;
+        List<Member> remotes = knowsNobody ? new ExistingCluster(config, around).others() : List.of();
+        return new Result(
+                memberId, clusterId, machine.machine(), machine.unfinished(), recovered, wal, disk, snapshots, remotes);
+    }
+
+    /// The keys that a member was restored with are in no entry but in its database alone, and its log names a
+    /// snapshot of the members that it begins with: nothing else is ever of term 1. When both files are lost, and
+    /// the log, on another disk, is not, it would be carried out on no keys at all, and this member would differ
+    /// from the others without a word.
+    private void requireWhatWasRestored(Set<Wal.SnapshotMark> marks) throws StartException {
+        if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
+            throw new StartException("this member was restored from a backup, and its keys are lost: there is neither "
+                    + config.backendFile() + " nor the snapshot that the log in " + config.logDir()
+                    + " begins with; remove it from its cluster and add it anew, or restore the cluster again");
+        }
+    }
+
+    /// Entries of an older term than the snapshot can't follow it: they were in the log before the snapshot
+    /// came from a leader, were never committed, and etcd leaves them there.
+    private static List<Entry> following(Wal.SnapshotMark snapshot, List<Entry> entries) {
+        for (int i = 0; i < entries.size(); i++) {
+            if (entries.get(i).term() < snapshot.term()) {
+                return entries.subList(0, i);
+            }
+        }
+        return entries;
+    }
+
+    /// The log was made, and its first entries came to be on disk in part or not at all: nobody has been
+    /// promised anything.
+    private static boolean beginningWasCutShort(RecoveredState recovered) {
+        return recovered.snapshot().index() == 0
+                && recovered.hardState().equals(HardState.NONE)
+                && recovered.entries().stream()
+                        .allMatch(entry -> entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE);
+    }
+
+    /// The beginning that the log was made for. A member that joins has been told who it is, and needs no
+    /// more.
+    private InitialState beginningOf(Wal.Metadata metadata) throws StartException {
+        if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
+            return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of());
+        }
+        var initialState = new NewCluster(config, around).describe();
+        if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {
+            throw new StartException("the log in " + config.logDir() + " was begun for member "
+                    + MemberId.text(metadata.nodeId()) + " of cluster " + MemberId.text(metadata.clusterId())
+                    + " and never finished; --initial-cluster, --initial-cluster-token and"
+                    + " --initial-advertise-peer-urls describe another one");
+        }
+        return initialState;
+    }
+
+    /// Whether the log ends before what the database holds, and nobody else can send what it lacks: the two are
+    /// copies of different moments, or a disk has lost what it had confirmed. New entries at those indexes would
+    /// be taken for old ones and passed over, and their clients would wait in vain.
+    private boolean isLeftBehind(long memberId, RecoveredState recovered, Backend backend, V2Store legacy)
+            throws IOException {
+        long last = ForceNewCluster.lastIndex(recovered);
+        long contained = backend.consistentIndex();
+        boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
+        if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, backend, legacy))) {
+            return false;
+        }
+        var gap = "the log in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
+                + " holds entries up to index " + contained;
+        if (contained - last > MAX_MISSING_ENTRIES) {
+            throw new StartException(gap + ": they don't belong together; put the log there that does, or make a new"
+                    + " member of the database with 'snapshot restore --skip-hash-check'");
+        }
+        LOG.warning(gap + ": one of them is older than the other. This member is alone, and goes on behind both");
+        return true;
+    }
+
+    /// Puts a snapshot where the database ends, as if it had come from another member: the log goes on from there,
+    /// and whoever joins later is sent the database, for no log has all that led to it. A crash in between leaves
+    /// a file that doesn't count, and all of this is done again.
+    private RecoveredState goOnBehind(Wal wal, RecoveredState before, StateMachine machine) throws IOException {
+        var time = around.time();
+        var conf = before.snapshot().conf();
+        for (var entry : before.entries()) {
+            // The database contains them all: this makes up for what only the snapshot will hold.
+            var applied = machine.apply(entry, time.nanos(), time.unixNanos());
+            if (applied instanceof ApplyResult.Configuration(var change, var _)) {
+                conf = conf.with(change);
+            } else if (applied instanceof ApplyResult.Reconfiguration(var change)) {
+                conf = conf.with(change);
+            }
+        }
+        var last = ForceNewCluster.lastState(before);
+        var meta = new SnapshotMeta(machine.backend().consistentIndex(), last.term(), conf);
+        snapshots.save(new Snapshot(meta, machine.saveLegacy()));
+        var state = new HardState(last.term(), last.vote(), meta.index());
+        wal.goOnFrom(new Wal.SnapshotMark(meta.index(), last.term()), state);
+        return new RecoveredState(state, meta, List.of(), meta.index());
+    }
+
+    private static RecoveredState forceAlone(
+            Wal wal, long memberId, long clusterId, RecoveredState before, long contained, V2Store legacy)
+            throws IOException {
+        var forced = ForceNewCluster.force(memberId, before, contained, legacy);
+        var recovered = forced.recovered();
+        wal.append(recovered.hardState(), forced.appended());
+        wal.sync();
+        ForceNewCluster.tell(memberId, clusterId, recovered.hardState().commit());
+        return recovered;
+    }
+
+    private void recoverLegacy(Snapshot snapshot, V2Store legacy, Members members) throws IOException {
+        try {
+            legacy.recover(snapshot.data());
+            members.load();
+        } catch (V2FormatException damaged) {
+            throw new StartException(
+                    "recovering store from snapshot error: " + damaged.getMessage() + " ("
+                            + snapshots.file(snapshot.meta()) + ")",
+                    damaged);
+        }
+        var version = members.now().version();
+        if (version != null) {
+            StateMachine.requireServable(version, RELEASE);
+        }
+        LOG.info("recovered store from snapshot at index " + snapshot.meta().index());
+    }
+
+    private StateMachine.Opened machine(Backend backend, V2Store legacy, Members members) throws IOException {
+        return StateMachine.open(
+                backend,
+                legacy,
+                members,
+                Lessor.minTtlSeconds(config.electionTicks(), config.tickMillis()),
+                config.effectiveQuotaBytes(),
+                RELEASE,
+                credentialProviders,
+                around.sizes().state(),
+                watchers);
+    }
+}

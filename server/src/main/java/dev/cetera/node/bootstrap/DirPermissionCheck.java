@@ -1,0 +1,26 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.logs.Log;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/// Who but its owner may enter a directory that was there before.
+public final class DirPermissionCheck {
+    private static final Log LOG = Log.of("pkg/fileutil");
+
+    private DirPermissionCheck() {}
+
+    /// What others may enter may be meant so, and its owner alone may know: it is said, and left as it is.
+    public static void lookFor(Disk disk, Path dir) throws IOException {
+        if (!disk.isDirectory(dir)) {
+            return;
+        }
+        var mode = disk.mode(dir);
+        if (!mode.equals(Disk.OWNER_ONLY_MODE)) {
+            LOG.warning("check file permission: directory \"" + dir + "\" exist, but the permission is \"" + mode
+                    + "\". The recommended permission is \"-rwx------\" to prevent possible unprivileged access"
+                    + " to the data.");
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.MembershipChange;
+import dev.cetera.logs.Log;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.HardState;
+import dev.cetera.raft.RecoveredState;
+import dev.cetera.raftpb.MalformedException;
+import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.Bucket;
+import dev.cetera.v2.V2FormatException;
+import dev.cetera.v2.V2Store;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Makes a member that can't get a quorum any more a cluster of its own, with all that it knows to be
+/// committed: what isn't is discarded, and entries that remove all others are appended as if they had been
+/// agreed on. Immutable.
+final class ForceNewCluster {
+    /// etcd's choice for a member that finds itself outside of its cluster.
+    private static final String DEFAULT_PEER_URL = "http://localhost:2380";
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private ForceNewCluster() {}
+
+    /// What the member is to go on from.
+    ///
+    /// @param appended on top of what its log holds; not on disk yet
+    record Forced(RecoveredState recovered, List<Entry> appended) {}
+
+    /// @param contained entries up to here, all of them in the log or its snapshot, have changed the database, so
+    ///                  they were committed: the log may not say so, for that is written without a sync
+    /// @param legacy    as of the snapshot; left as it is
+    /// @throws IOException when an entry can't be read
+    static Forced force(long memberId, RecoveredState before, long contained, V2Store legacy) throws IOException {
+        long known =
+                Math.max(Math.max(before.hardState().commit(), before.snapshot().index()), contained);
+        var kept = new ArrayList<Entry>();
+        var judges = copyOfMembers(legacy);
+        var conf = before.snapshot().conf();
+        for (var entry : before.entries()) {
+            // What a member has in its log while it is the only voter is committed, and may have been acknowledged.
+            if (entry.index() > known && !isOnlyVoter(memberId, conf)) {
+                break;
+            }
+            kept.add(entry);
+            conf = after(conf, entry, judges);
+        }
+        if (kept.size() < before.entries().size()) {
+            LOG.info("discarding " + (before.entries().size() - kept.size()) + " uncommitted WAL entries");
+        }
+        long committed = kept.isEmpty() ? known : Math.max(known, kept.getLast().index());
+        var last = lastState(before);
+        var appended = new ArrayList<Entry>();
+        for (byte[] change : changes(memberId, members(conf))) {
+            appended.add(new Entry(last.term(), committed + appended.size() + 1, EntryType.CONF_CHANGE, change));
+        }
+        var all = new ArrayList<>(kept);
+        all.addAll(appended);
+        var state = new HardState(last.term(), last.vote(), committed + appended.size());
+        return new Forced(new RecoveredState(state, before.snapshot(), all, before.applied()), appended);
+    }
+
+    /// Whether this member is all of its cluster: by its log, and by its database, which may know of others who
+    /// came with entries that the log lacks.
+    ///
+    /// @param legacy as of the snapshot; left as it is
+    /// @throws IOException when an entry or the database can't be read
+    static boolean isAlone(long memberId, RecoveredState before, Backend backend, V2Store legacy) throws IOException {
+        var judges = copyOfMembers(legacy);
+        var conf = before.snapshot().conf();
+        for (var entry : before.entries()) {
+            conf = after(conf, entry, judges);
+        }
+        var ids = new ArrayList<String>();
+        backend.forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
+        return members(conf).equals(Set.of(memberId))
+                && Set.of(MemberId.text(memberId)).containsAll(ids);
+    }
+
+    /// Where the log ends.
+    static long lastIndex(RecoveredState before) {
+        return before.entries().isEmpty()
+                ? before.snapshot().index()
+                : before.entries().getLast().index();
+    }
+
+    /// The hard state that belongs to the log's end: a power loss may have left the entries of a term without the
+    /// state that was written behind them, and no entry may follow one of a newer term.
+    static HardState lastState(RecoveredState before) {
+        var state = before.hardState();
+        long newest = before.entries().isEmpty()
+                ? before.snapshot().term()
+                : before.entries().getLast().term();
+        return newest > state.term() ? new HardState(newest, 0, state.commit()) : state;
+    }
+
+    private static boolean isOnlyVoter(long memberId, ConfState conf) {
+        return conf.votersOutgoing().isEmpty() && conf.voters().equals(List.of(memberId));
+    }
+
+    /// To try changes on.
+    private static Members copyOfMembers(V2Store legacy) throws IOException {
+        var copy = new V2Store();
+        copy.recover(legacy.save());
+        var members = new Members(copy);
+        members.load();
+        return members;
+    }
+
+    /// The configuration that raft has after an entry. The log holds refused changes, too: they change nothing.
+    ///
+    /// @param judges the members before the entry; afterwards those after it
+    private static ConfState after(ConfState conf, Entry entry, Members judges) throws IOException {
+        try {
+            return switch (entry.type()) {
+                case NORMAL -> conf;
+                case CONF_CHANGE -> {
+                    var change = RaftCodec.decodeConfChange(entry.data());
+                    yield judges.apply(change) instanceof MembershipChange.Refused ? conf : conf.with(change);
+                }
+                case CONF_CHANGE_V2 -> {
+                    var change = RaftCodec.decodeConfChangeV2(entry.data());
+                    yield judges.apply(change) == null ? conf : conf.with(change);
+                }
+            };
+        } catch (MalformedException | V2FormatException damaged) {
+            throw new IOException(
+                    "entry " + entry.index() + " of the log, a change of the membership, can't be read", damaged);
+        }
+    }
+
+    private static SortedSet<Long> members(ConfState now) {
+        var ids = new TreeSet<Long>(Long::compareUnsigned);
+        ids.addAll(now.voters());
+        ids.addAll(now.votersOutgoing());
+        ids.addAll(now.learners());
+        ids.addAll(now.learnersNext());
+        return ids;
+    }
+
+    private static List<byte[]> changes(long memberId, SortedSet<Long> members) {
+        var changes = new ArrayList<byte[]>();
+        for (long id : members) {
+            if (id != memberId) {
+                changes.add(RaftCodec.encode(Members.remove(0, id)));
+            }
+        }
+        if (!members.contains(memberId)) {
+            changes.add(RaftCodec.encode(Members.add(0, Member.of(memberId, List.of(DEFAULT_PEER_URL), ""))));
+        }
+        return changes;
+    }
+
+    static void tell(long memberId, long clusterId, long commit) {
+        LOG.info("forcing restart of member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
+                + " at commit index " + commit);
+    }
+}

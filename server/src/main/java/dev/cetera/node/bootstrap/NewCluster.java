@@ -1,0 +1,78 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.node.StartException;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import java.util.List;
+
+/// Founds a cluster: all founders compute the same ids and the same first entries from the same flags, without
+/// a word to each other. Immutable.
+final class NewCluster {
+    /// As long as etcd waits for an answer that may never come: most of the others don't run yet.
+    private static final long ASK_NANOS = 1_000_000_000;
+
+    private final MemberConfig config;
+    private final NodeEnvironment around;
+
+    NewCluster(MemberConfig config, NodeEnvironment around) {
+        this.config = config;
+        this.around = around;
+    }
+
+    /// @throws StartException when the flags contradict each other
+    InitialState describe() throws StartException {
+        return describe(cluster());
+    }
+
+    private InitialCluster cluster() throws StartException {
+        try {
+            var cluster = InitialCluster.parse(config.initialCluster());
+            cluster.check(config.name());
+            cluster.checkAdvertised(config.name(), config.peerUrls(), around.resolve());
+            return cluster;
+        } catch (BadClusterException bad) {
+            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        }
+    }
+
+    private InitialState describe(InitialCluster cluster) throws StartException {
+        try {
+            var resolved = cluster.found(config.clusterToken());
+            long own = MemberId.founding(cluster.urls(config.name()), config.clusterToken());
+            return new InitialState(own, resolved.clusterId(), resolved.confChanges(), List.of());
+        } catch (BadClusterException bad) {
+            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        }
+    }
+
+    /// As [#describe], for the first time: a member that the others know to have run before has lost its data,
+    /// and must not begin again under the same name as if it had promised nothing.
+    ///
+    /// @throws StartException also then
+    InitialState begin() throws StartException {
+        var cluster = cluster();
+        var initialState = describe(cluster);
+        var running = new RemoteCluster(around.peers()).ask(others(cluster, config.name()), ASK_NANOS);
+        if (running instanceof RemoteCluster.Found(var view)) {
+            for (var member : view.members()) {
+                if (member.id() == initialState.memberId()
+                        && !member.clientUrls().isEmpty()) {
+                    throw new StartException("member " + MemberId.text(member.id()) + " has already been bootstrapped");
+                }
+            }
+        }
+        return initialState;
+    }
+
+    /// The peer URLs of all but one, in order.
+    static List<String> others(InitialCluster cluster, String name) {
+        return cluster.names().stream()
+                .filter(other -> !other.equals(name))
+                .flatMap(other -> cluster.urls(other).stream())
+                .sorted()
+                .toList();
+    }
+}

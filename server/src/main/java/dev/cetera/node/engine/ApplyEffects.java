@@ -1,0 +1,200 @@
+package dev.cetera.node.engine;
+
+import dev.cetera.apply.StateMachine;
+import dev.cetera.cluster.MembershipRefusal;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.mvcc.Compaction;
+import dev.cetera.node.apply.Applier;
+import dev.cetera.node.apply.Committer;
+import dev.cetera.node.apply.RemovalHandler;
+import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.raft.LinearizableReads;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.snapshot.ReceivedDatabases;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.node.task.BackgroundTasks;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.raft.ConfChangeV2;
+import dev.cetera.raft.Message.InstallSnapshot;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.raft.Status;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Hands on what follows from an applied entry. Confined to the "apply" loop.
+final class ApplyEffects implements Applier.Effects {
+    private static final Log LOG = Log.of("etcdserver");
+    private static final Log MVCC_LOG = Log.of("mvcc");
+
+    private final Loops loops;
+    private final RaftTransport transport;
+    private final TimeSource time;
+    private final long memberId;
+    private final StateMachine machine;
+    private final Supplier<Status> status;
+    private final LinearizableReads reads;
+    private final Proposer proposer;
+    private final BackgroundTasks backgroundTasks;
+    private final RemovalHandler removalHandler;
+    private final NodeMetrics nodeMetrics;
+
+    ApplyEffects(
+            Loops loops,
+            RaftTransport transport,
+            TimeSource time,
+            long memberId,
+            StateMachine machine,
+            Supplier<Status> status,
+            LinearizableReads reads,
+            Proposer proposer,
+            BackgroundTasks backgroundTasks,
+            RemovalHandler removalHandler,
+            NodeMetrics nodeMetrics) {
+        this.loops = loops;
+        this.transport = transport;
+        this.time = time;
+        this.memberId = memberId;
+        this.machine = machine;
+        this.status = status;
+        this.reads = reads;
+        this.proposer = proposer;
+        this.backgroundTasks = backgroundTasks;
+        this.removalHandler = removalHandler;
+        this.nodeMetrics = nodeMetrics;
+    }
+
+    @Override
+    public void applied(long index) {
+        var applied = new RaftLoop.Input.Applied(index);
+        if (status.get().leader() == 0) {
+            loops.raft(applied); // it may stand for election now
+        } else {
+            loops.raftInPassing(applied);
+        }
+        reads.applied(index);
+        backgroundTasks.applied(index);
+    }
+
+    @Override
+    public void confChanged(ConfChange change, @Nullable MembershipRefusal refusal) {
+        loops.raft(new RaftLoop.Input.ConfChanged(change));
+        if (refusal == null) {
+            membersChanged();
+        }
+        var now = machine.members().now();
+        var waiting = proposer.changes().take(change.id());
+        if (waiting != null) {
+            waiting.done(refusal == null ? new ConfChangeResult.Done(now) : new ConfChangeResult.Refused(refusal));
+        }
+    }
+
+    @Override
+    public void confChanged(ConfChangeV2 change) {
+        loops.raft(new RaftLoop.Input.Reconfigured(change));
+        membersChanged();
+    }
+
+    private void membersChanged() {
+        var now = machine.members().now();
+        transport.members(now);
+        if (now.isRemoved(memberId)) {
+            removalHandler.applied(time.nanos());
+        }
+    }
+
+    @Override
+    public boolean leads(long term) {
+        var now = status.get();
+        return now.role() == Role.LEADER && now.term() == term;
+    }
+
+    @Override
+    public void newTerm(long term) {
+        backgroundTasks.promoted(term);
+    }
+
+    @Override
+    public void compact(Compaction physicalHalf, Runnable whenDone) {
+        loops.bolt(new Committer.Task.Compact(physicalHalf, whenDone));
+    }
+
+    @Override
+    public void slow() {
+        nodeMetrics.requestSlow();
+    }
+
+    @Override
+    public void indexCompacted(long revision, long nanos) {
+        MVCC_LOG.info("store.index: compact " + revision);
+        nodeMetrics.indexCompacted(nanos);
+    }
+
+    @Override
+    public void commitSoon() {
+        loops.bolt(new Committer.Task.Commit());
+    }
+
+    @Override
+    public void snapshot(Snapshot snapshot) {
+        loops.bolt(new Committer.Task.Save(snapshot));
+    }
+
+    @Override
+    public void depart(InstallSnapshot message) {
+        loops.bolt(new Committer.Task.Image(message));
+    }
+
+    @Override
+    public void notDeparted(long member) {
+        loops.raft(new RaftLoop.Input.SnapshotDelivered(member, false));
+    }
+
+    @Override
+    public void installing() {
+        nodeMetrics.installing(true);
+    }
+
+    @Override
+    public void installed(SnapshotMeta meta, @Nullable Compaction unfinished) {
+        loops.bolt(new Committer.Task.Settled(meta.index(), ReceivedDatabases.Disposition.INSTALLED));
+        if (unfinished != null) {
+            compact(unfinished, () -> {});
+        }
+        membersChanged();
+        backgroundTasks.membersLoaded(machine.members().now());
+        applied(meta.index());
+        nodeMetrics.installing(false);
+    }
+
+    @Override
+    public void overQuota(Runnable answer) {
+        LOG.warning("applying raft message exceeded backend quota");
+        proposer.raiseNoSpace(answer);
+    }
+
+    @Override
+    public void demoted() {
+        backgroundTasks.demoted();
+    }
+
+    @Override
+    public void tidyLater() {
+        loops.apply(new Applier.Task.ReleaseMemory());
+    }
+
+    @Override
+    public void revoked(long lease) {
+        backgroundTasks.revoked(lease);
+    }
+
+    @Override
+    public void legacyApplied(long requestId) {
+        nodeMetrics.legacyWritten();
+        backgroundTasks.legacyApplied(requestId);
+    }
+}

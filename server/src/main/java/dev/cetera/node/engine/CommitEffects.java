@@ -1,0 +1,75 @@
+package dev.cetera.node.engine;
+
+import dev.cetera.node.apply.Applier;
+import dev.cetera.node.apply.Committer;
+import dev.cetera.node.raft.RaftLoop;
+import dev.cetera.node.raft.WalWriter;
+import dev.cetera.node.snapshot.PendingSnapshots;
+import dev.cetera.node.spi.OutgoingSnapshot;
+import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.raft.Message.InstallSnapshot;
+import dev.cetera.wal.Wal;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Hands on what follows from a commit of the backend or a snapshot. Confined to the "bolt" loop, except
+/// [#unreadable].
+final class CommitEffects implements Committer.Effects {
+    private final Loops loops;
+    private final RaftTransport transport;
+    private final PendingSnapshots pendingSnapshots;
+    private final Supplier<Wal.SnapshotMark> counted;
+    private final Consumer<Throwable> fatal;
+
+    /// @param counted the newest snapshot that the log has a record of
+    /// @param fatal   told what makes it unsafe to go on
+    CommitEffects(
+            Loops loops,
+            RaftTransport transport,
+            PendingSnapshots pendingSnapshots,
+            Supplier<Wal.SnapshotMark> counted,
+            Consumer<Throwable> fatal) {
+        this.loops = loops;
+        this.transport = transport;
+        this.pendingSnapshots = pendingSnapshots;
+        this.counted = counted;
+        this.fatal = fatal;
+    }
+
+    @Override
+    public void committed() {
+        loops.apply(new Applier.Task.ReleaseMemory());
+    }
+
+    /// The log may forget what the snapshot covers, once it names the snapshot.
+    @Override
+    public void snapshotted(Wal.SnapshotMark mark) {
+        loops.wal(new WalWriter.Task.Snapshotted(mark));
+        loops.raft(new RaftLoop.Input.Compact(mark.index()));
+    }
+
+    @Override
+    public void imaged(OutgoingSnapshot snapshot) {
+        pendingSnapshots.made();
+        pendingSnapshots.left();
+        transport.sendSnapshot(snapshot);
+        loops.apply(new Applier.Task.CreateSnapshot());
+    }
+
+    @Override
+    public void notImaged(InstallSnapshot message) {
+        pendingSnapshots.made();
+        loops.raft(new RaftLoop.Input.SnapshotDelivered(message.to(), false));
+        loops.apply(new Applier.Task.CreateSnapshot());
+    }
+
+    @Override
+    public void unreadable(Throwable why) {
+        fatal.accept(why);
+    }
+
+    @Override
+    public Wal.SnapshotMark counted() {
+        return counted.get();
+    }
+}

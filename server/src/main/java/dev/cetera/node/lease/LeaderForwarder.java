@@ -1,0 +1,156 @@
+package dev.cetera.node.lease;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.Callback;
+import dev.cetera.raft.Status;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Questions of clients that only the leader can answer, put to it again and again until it does or their time is
+/// over. Where nobody is known to lead they wait. One that a leader has not answered when another leads is put to
+/// that one as well, and the first answer counts: a member that stands still would keep it until its time is over.
+///
+/// Guarded by its own lock; answers are given, and others asked, outside of it.
+public final class LeaderForwarder {
+    /// Beyond it new ones are refused.
+    private static final int MAX_OPEN = 65_536;
+
+    private final long memberId;
+    private final BooleanSupplier answersHere;
+    private final Supplier<Status> status;
+    private final Supplier<Membership> members;
+
+    // ---- guarded by this ----
+    private final Set<PendingRequest<?>> open = new LinkedHashSet<>();
+    private boolean stopping;
+
+    /// One question.
+    ///
+    /// @param <T>           of its answer
+    /// @param there         asks another member
+    /// @param here          takes the question over, where this member can answer it itself
+    /// @param deadlineNanos by [dev.cetera.loop.TimeSource#nanos]
+    record Request<T>(
+            Function<Member, CompletableFuture<T>> there, Runnable here, Callback<T> answer, long deadlineNanos) {}
+
+    private static final class PendingRequest<T> {
+        final Request<T> asked;
+        /// The member that was asked last and has not answered; 0 for none. Guarded by the lock of
+        /// [LeaderForwarder].
+        long askedMember;
+
+        PendingRequest(Request<T> request) {
+            this.asked = request;
+        }
+    }
+
+    /// @param answersHere whether this member, leading, is ready to answer
+    public LeaderForwarder(
+            long memberId, BooleanSupplier answersHere, Supplier<Status> status, Supplier<Membership> members) {
+        this.memberId = memberId;
+        this.answersHere = answersHere;
+        this.status = status;
+        this.members = members;
+    }
+
+    <T> void ask(Request<T> request) {
+        var pendingRequest = new PendingRequest<>(request);
+        Refusal refusal;
+        synchronized (this) {
+            refusal = stopping ? Refusal.STOPPED : open.size() >= MAX_OPEN ? Refusal.TOO_MANY_REQUESTS : null;
+            if (refusal == null) {
+                open.add(pendingRequest);
+            }
+        }
+        if (refusal != null) {
+            request.answer().refused(refusal);
+        } else {
+            put(pendingRequest);
+        }
+    }
+
+    private <T> void put(PendingRequest<T> pendingRequest) {
+        long leader = status.get().leader();
+        if (leader == memberId) {
+            if (answersHere.getAsBoolean() && take(pendingRequest)) {
+                pendingRequest.asked.here().run();
+            }
+            return;
+        }
+        var member = leader == 0 ? null : members.get().member(leader);
+        if (member == null || !begin(pendingRequest, leader)) {
+            return;
+        }
+        var _ = pendingRequest.asked.there().apply(member).whenComplete((value, failure) -> {
+            if (failure != null) {
+                again(pendingRequest, leader);
+            } else if (take(pendingRequest)) {
+                pendingRequest.asked.answer().done(value);
+            }
+        });
+    }
+
+    private synchronized boolean begin(PendingRequest<?> pendingRequest, long leader) {
+        if (pendingRequest.askedMember == leader || !open.contains(pendingRequest)) {
+            return false;
+        }
+        pendingRequest.askedMember = leader;
+        return true;
+    }
+
+    /// Not at once: whoever refuses would be asked without a pause.
+    private synchronized void again(PendingRequest<?> pendingRequest, long leader) {
+        if (pendingRequest.askedMember == leader) {
+            pendingRequest.askedMember = 0;
+        }
+    }
+
+    private synchronized boolean take(PendingRequest<?> pendingRequest) {
+        return open.remove(pendingRequest);
+    }
+
+    /// Every tick: asks again what found nobody, no answer, or somebody who leads no more.
+    public void tick() {
+        waitingFor(status.get().leader()).forEach(this::put);
+    }
+
+    private synchronized List<PendingRequest<?>> waitingFor(long leader) {
+        var waiting = new ArrayList<PendingRequest<?>>();
+        for (var pendingRequest : open) {
+            if (pendingRequest.askedMember != leader) {
+                waiting.add(pendingRequest);
+            }
+        }
+        return waiting;
+    }
+
+    /// Gives up on those whose time is over.
+    public void expire(long nowNanos) {
+        var late = new ArrayList<PendingRequest<?>>();
+        synchronized (this) {
+            open.removeIf(
+                    pendingRequest -> nowNanos - pendingRequest.asked.deadlineNanos() >= 0 && late.add(pendingRequest));
+        }
+        var why = status.get().leader() == 0 ? Refusal.NO_LEADER : Refusal.TIMED_OUT;
+        late.forEach(pendingRequest -> pendingRequest.asked.answer().refused(why));
+    }
+
+    /// Refuses all, and all that come later.
+    public void close() {
+        List<PendingRequest<?>> rest;
+        synchronized (this) {
+            stopping = true;
+            rest = List.copyOf(open);
+            open.clear();
+        }
+        rest.forEach(pendingRequest -> pendingRequest.asked.answer().refused(Refusal.STOPPED));
+    }
+}

@@ -1,0 +1,97 @@
+package dev.cetera.node.lease;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.lease.Lessor;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
+
+/// What clients ask about the time of a lease, on any member. Only the leader counts it down, so where this
+/// member does not, the leader is asked.
+///
+/// Shared: it has no state of its own.
+public final class LeaseRouter {
+    private final LeaseRenewer here;
+    private final LeaderForwarder questions;
+    private final Lessor lessor;
+    private final PeerClient peerClient;
+    private final TimeSource time;
+    private final long timeoutNanos;
+
+    public LeaseRouter(
+            LeaseRenewer here,
+            LeaderForwarder questions,
+            Lessor lessor,
+            PeerClient peerClient,
+            TimeSource time,
+            MemberConfig config) {
+        this.here = here;
+        this.questions = questions;
+        this.lessor = lessor;
+        this.peerClient = peerClient;
+        this.time = time;
+        this.timeoutNanos = config.requestTimeoutNanos();
+    }
+
+    /// Starts the countdown of a lease again, wherever it is counted.
+    ///
+    /// @param callback the seconds until it ends; 0 for a lease that there is not
+    public void renew(long lease, Callback<Long> callback) {
+        renew(lease, callback, time.nanos() + timeoutNanos);
+    }
+
+    private void renew(long lease, Callback<Long> callback, long deadlineNanos) {
+        var asked = new LeaderForwarder.Request<>(
+                leader -> peerClient.renew(leader, lease),
+                () -> renew(lease, callback, deadlineNanos),
+                callback,
+                deadlineNanos);
+        var counted = new Callback<Long>() {
+            @Override
+            public void done(Long ttlSeconds) {
+                callback.done(ttlSeconds);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                if (why == Refusal.NOT_LEADER) {
+                    questions.ask(asked);
+                } else {
+                    callback.refused(why);
+                }
+            }
+        };
+        here.renew(lease, counted, deadlineNanos);
+    }
+
+    /// What is left of a lease, by the leader's clock.
+    public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        if (lessor.isPrimary()) {
+            callback.done(timeToLiveHere(request));
+        } else {
+            questions.ask(new LeaderForwarder.Request<>(
+                    leader -> peerClient.timeToLive(leader, request),
+                    () -> timeToLive(request, callback),
+                    callback,
+                    time.nanos() + timeoutNanos));
+        }
+    }
+
+    /// What this member knows of a lease: without an end where it does not count.
+    public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
+        long now = time.nanos();
+        var left = request.getKeys()
+                ? lessor.timeToLiveWithKeys(request.getID(), now)
+                : lessor.timeToLive(request.getID(), now);
+        var response = LeaseTimeToLiveResponse.newBuilder()
+                .setID(request.getID())
+                .setTTL(left.remainingSeconds())
+                .setGrantedTTL(left.grantedSeconds());
+        left.keys().forEach(key -> response.addKeys(ByteString.copyFrom(key)));
+        return response.build();
+    }
+}

@@ -1,0 +1,46 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.config.GoDuration;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.raft.Message;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Warns when a leader's heartbeats leave late: then it is busy with something else, and about to be deposed.
+/// Confined to the "raft" loop.
+final class HeartbeatMonitor {
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final int heartbeatMillis;
+    private final NodeMetrics nodeMetrics;
+    private final Map<Long, Long> lastNanos = new HashMap<>();
+
+    HeartbeatMonitor(int heartbeatMillis, NodeMetrics nodeMetrics) {
+        this.heartbeatMillis = heartbeatMillis;
+        this.nodeMetrics = nodeMetrics;
+    }
+
+    /// Leadership begins or ends: what was before does not count.
+    void reset() {
+        lastNanos.clear();
+    }
+
+    void sent(List<Message> messages, long nowNanos) {
+        for (var message : messages) {
+            if (!(message instanceof Message.Heartbeat)) {
+                continue;
+            }
+            var before = lastNanos.put(message.to(), nowNanos);
+            long late = before == null ? 0 : nowNanos - before - 2_000_000L * heartbeatMillis;
+            if (late > 0) {
+                nodeMetrics.heartbeatLate();
+                LOG.warning("failed to send out heartbeat on time (exceeded the "
+                        + GoDuration.text(1_000_000L * heartbeatMillis) + " timeout for " + GoDuration.text(late)
+                        + ", to " + Long.toHexString(message.to()) + ")");
+                LOG.warning("server is likely overloaded");
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.cluster.MemberId;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.MemberConfig;
+
+/// What a tick means to the election timeout of a member that has just started. As long as it can reach none of the
+/// others it hears nothing because it isn't connected, not because nobody leads; campaigning then would only
+/// depose a leader that is well. Once it has found some of them it skips half of the timeout: where there is a
+/// leader, it will be heard of soon; where there is none, the cluster has waited long enough.
+///
+/// Confined to whoever ticks.
+public final class InitialTickAdvance {
+    /// For how long the others are looked for.
+    private static final long LOOK_NANOS = 5_000_000_000L;
+
+    /// Beyond this many others are connected it can be told that nobody leads.
+    private static final int OTHERS = 1;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final long memberId;
+    private final int electionTicks;
+    private final boolean skips;
+    private final long untilNanos;
+    private boolean found;
+    private boolean done;
+
+    public InitialTickAdvance(long memberId, MemberConfig config, long nowNanos) {
+        this.memberId = memberId;
+        this.electionTicks = config.electionTicks();
+        this.skips = config.fastForwardElection();
+        this.untilNanos = nowNanos + LOOK_NANOS;
+        if (!skips) {
+            LOG.info("skipping initial election tick advance (election tick " + electionTicks + ")");
+        }
+    }
+
+    /// How many ticks of silence the next one counts for: mostly 1.
+    ///
+    /// @param others      other members that are known
+    /// @param activePeers those of them that can be reached
+    public int ticks(long nowNanos, long others, long activePeers) {
+        done = done || nowNanos - untilNanos >= 0;
+        found = found || activePeers > 0;
+        if (done) {
+            return 1;
+        }
+        if (!found && others > 0) {
+            return 0;
+        }
+        if (!skips || activePeers <= OTHERS) {
+            return 1;
+        }
+        done = true;
+        int skipped = electionTicks / 2;
+        LOG.info(MemberId.text(memberId) + " initialzed peer connection; fast-forwarding " + skipped
+                + " ticks (election ticks " + electionTicks + ") with " + activePeers + " active peer(s)");
+        return 1 + skipped;
+    }
+
+    /// Whether [#ticks] can still be anything but 1.
+    public boolean isOpen() {
+        return !done;
+    }
+
+    /// A member without others has nobody to wait for at all.
+    static void tellAlone(long memberId, int electionTicks) {
+        LOG.info(MemberId.text(memberId) + " as single-node; fast-forwarding " + (electionTicks - 1)
+                + " ticks (election ticks " + electionTicks + ")");
+    }
+}

@@ -1,0 +1,241 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.logs.Log;
+import dev.cetera.node.Callback;
+import dev.cetera.node.spi.NodeMetrics;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/// Linearizable reads that wait: first for the leader to confirm an index, then for that index to be applied.
+///
+/// Readers share rounds. Those that come while as many rounds as may be are under way make up the next one. A
+/// round that stays without an answer is asked for again under a new number; an answer to any of its numbers
+/// will do, and does for all rounds before it too, since those began to wait earlier.
+///
+/// Guarded by its own lock; answers are given outside of it, by `reading`.
+public final class LinearizableReads {
+    /// As [PendingProposals#MAX_WAITING].
+    static final int MAX_WAITING = 65_536;
+
+    /// Rounds under way at once: enough to keep the way to the leader busy, few enough that readers share
+    /// them.
+    static final int MAX_ROUNDS = 8;
+
+    /// After which a round is asked for again: questions get lost with a message or a leader.
+    static final long ASK_AGAIN_NANOS = 500_000_000;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    private record Waiter(Callback<Long> answer, long deadlineNanos) {}
+
+    private static final class Round {
+        final List<Waiter> readers;
+        final List<Long> ids = new ArrayList<>();
+        long askedNanos;
+
+        Round(List<Waiter> readers) {
+            this.readers = readers;
+        }
+    }
+
+    private record Confirmed(long index, List<Waiter> readers) {}
+
+    private final Executor reading;
+    private final NodeMetrics nodeMetrics;
+    private List<Waiter> arrived = new ArrayList<>();
+
+    /// In the order of their first question.
+    private final ArrayDeque<Round> asked = new ArrayDeque<>();
+
+    private final Map<Long, Round> byId = new HashMap<>();
+    private final PriorityQueue<Confirmed> confirmed = new PriorityQueue<>(Comparator.comparingLong(Confirmed::index));
+    private long applied;
+    private int count;
+    private boolean closed;
+
+    /// @param reading runs the answers
+    public LinearizableReads(Executor reading, NodeMetrics nodeMetrics) {
+        this.reading = reading;
+        this.nodeMetrics = nodeMetrics;
+    }
+
+    /// Takes a reader in. True when it is the first of a new round: then the caller must see to it that [#ask]
+    /// is called.
+    public boolean await(Callback<Long> callback, long deadlineNanos) {
+        Refusal why;
+        synchronized (this) {
+            if (!closed && count < MAX_WAITING) {
+                count++;
+                arrived.add(new Waiter(callback, deadlineNanos));
+                return arrived.size() == 1;
+            }
+            why = closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS;
+        }
+        callback.refused(why);
+        return false;
+    }
+
+    /// Begins a round for those that have arrived, if one may begin, and repeats what has been without an
+    /// answer for too long.
+    ///
+    /// @param ids gives the questions' numbers
+    /// @param ask puts a question to raft
+    synchronized void ask(long nowNanos, LongSupplier ids, LongConsumer ask) {
+        for (var round : asked) {
+            if (nowNanos - round.askedNanos >= ASK_AGAIN_NANOS) {
+                ask(round, nowNanos, ids, ask);
+            }
+        }
+        if (!arrived.isEmpty() && asked.size() < MAX_ROUNDS) {
+            var round = new Round(arrived);
+            arrived = new ArrayList<>();
+            asked.add(round);
+            ask(round, nowNanos, ids, ask);
+        }
+    }
+
+    private void ask(Round round, long nowNanos, LongSupplier ids, LongConsumer ask) {
+        long id = ids.getAsLong();
+        round.ids.add(id);
+        round.askedNanos = nowNanos;
+        byId.put(id, round);
+        ask.accept(id);
+    }
+
+    /// A member has come to lead, and what its predecessor has not answered is due again. A late answer of that one
+    /// will do, too: a quorum has confirmed that it still led when it was asked.
+    synchronized void newLeader() {
+        if (!asked.isEmpty()) {
+            nodeMetrics.readIndexFailed();
+        }
+        asked.forEach(round -> round.askedNanos -= ASK_AGAIN_NANOS);
+    }
+
+    private void forget(Round round) {
+        asked.remove(round);
+        round.ids.forEach(byId::remove);
+    }
+
+    /// Raft's answer: the reads of that round, and of those before, see enough once `index` is applied.
+    void confirm(long requestId, long index) {
+        List<Confirmed> free;
+        synchronized (this) {
+            var round = byId.get(requestId);
+            if (round == null) {
+                return;
+            }
+            var readers = new ArrayList<Waiter>();
+            Round each;
+            do {
+                each = asked.getFirst();
+                readers.addAll(each.readers);
+                forget(each);
+            } while (each != round);
+            confirmed.add(new Confirmed(index, readers));
+            free = takeApplied();
+        }
+        free.forEach(this::answer);
+    }
+
+    /// Lets those go on whose index is applied.
+    public void applied(long index) {
+        List<Confirmed> free;
+        synchronized (this) {
+            applied = index;
+            free = takeApplied();
+        }
+        free.forEach(this::answer);
+    }
+
+    private List<Confirmed> takeApplied() {
+        if (confirmed.isEmpty() || confirmed.element().index() > applied) {
+            return List.of();
+        }
+        var free = new ArrayList<Confirmed>();
+        while (!confirmed.isEmpty() && confirmed.element().index() <= applied) {
+            free.add(confirmed.remove());
+        }
+        return free;
+    }
+
+    private void answer(Confirmed round) {
+        try {
+            reading.execute(() -> {
+                leave(round);
+                round.readers().forEach(one -> one.answer().done(round.index()));
+            });
+        } catch (RejectedExecutionException _) {
+            leave(round);
+            refuse(round.readers(), Refusal.STOPPED);
+        }
+    }
+
+    /// Its readers count until here, for `reading` holds any number of them.
+    private synchronized void leave(Confirmed round) {
+        count -= round.readers().size();
+    }
+
+    private static void refuse(List<Waiter> readers, Refusal why) {
+        readers.forEach(one -> one.answer().refused(why));
+    }
+
+    /// Readers that are neither answered nor refused.
+    public synchronized int waiting() {
+        return count;
+    }
+
+    /// Gives up on those whose time is over.
+    public void expire(long nowNanos) {
+        var late = new ArrayList<Waiter>();
+        boolean unanswered;
+        synchronized (this) {
+            for (var round : List.copyOf(asked)) {
+                takeLate(round.readers, nowNanos, late);
+                if (round.readers.isEmpty()) {
+                    forget(round);
+                }
+            }
+            unanswered = !late.isEmpty();
+            takeLate(arrived, nowNanos, late);
+            confirmed.forEach(round -> takeLate(round.readers(), nowNanos, late));
+            confirmed.removeIf(round -> round.readers().isEmpty());
+            count -= late.size();
+        }
+        if (unanswered) {
+            nodeMetrics.readIndexSlow();
+            LOG.warning("timed out waiting for read index response (local node might have slow network)");
+        }
+        refuse(late, Refusal.TIMED_OUT);
+    }
+
+    private static void takeLate(List<Waiter> from, long nowNanos, List<Waiter> into) {
+        from.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && into.add(one));
+    }
+
+    /// Refuses all that wait, and all that come later.
+    public void close() {
+        var all = new ArrayList<Waiter>();
+        synchronized (this) {
+            closed = true;
+            all.addAll(arrived);
+            arrived.clear();
+            asked.forEach(round -> all.addAll(round.readers));
+            asked.clear();
+            byId.clear();
+            confirmed.forEach(round -> all.addAll(round.readers()));
+            confirmed.clear();
+            count -= all.size();
+        }
+        refuse(all, Refusal.STOPPED);
+    }
+}

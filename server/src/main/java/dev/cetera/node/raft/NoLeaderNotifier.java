@@ -1,0 +1,60 @@
+package dev.cetera.node.raft;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.raft.Status;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/// Tells those who have asked for it when the cluster has had no leader for long: what waits here in vain may go
+/// on with another member that knows one.
+///
+/// Guarded by its own lock, outside of which they are told; [#tick] is confined to whoever ticks.
+public final class NoLeaderNotifier {
+    /// In election timeouts, as in etcd: to begin anew costs clients more than to wait for a short election.
+    private static final int PATIENCE = 3;
+
+    private final Supplier<Status> status;
+    private final long patienceNanos;
+
+    @GuardedBy("this")
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+    /// When somebody was last known to lead.
+    private long ledNanos;
+
+    public NoLeaderNotifier(MemberConfig config, Supplier<Status> status, long nowNanos) {
+        this.status = status;
+        this.patienceNanos = PATIENCE * config.electionNanos();
+        this.ledNanos = nowNanos;
+    }
+
+    public synchronized void await(Runnable then) {
+        waiting.add(then);
+    }
+
+    public synchronized void forget(Runnable then) {
+        waiting.remove(then);
+    }
+
+    /// Those who have asked, and neither were told nor have had themselves forgotten.
+    public synchronized int waiting() {
+        return waiting.size();
+    }
+
+    public void tick(long nowNanos) {
+        if (status.get().leader() != 0) {
+            ledNanos = nowNanos;
+        } else if (nowNanos - ledNanos >= patienceNanos) {
+            takeAll().forEach(Runnable::run);
+        }
+    }
+
+    private synchronized List<Runnable> takeAll() {
+        var all = List.copyOf(waiting);
+        waiting.clear();
+        return all;
+    }
+}

@@ -1,0 +1,158 @@
+package dev.cetera.node.request;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.auth.AuthStore;
+import dev.cetera.auth.Bcrypt;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.spi.PeerClient;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// What clients ask about users and roles: looked at here, then proposed.
+///
+/// A member of etcd 3.3 proposes a password as it is and has every member hash it while it applies the entry,
+/// so the log of a cluster holds all passwords. When every other member says that it is one of ours, the hash
+/// goes into the log instead, in the form of etcd 3.5, beside a password that nobody knows: a member of etcd
+/// that comes later and reads the entry lets nobody in on account of it, where an empty one would let in
+/// everybody. When any member says nothing, the form is that of etcd 3.3.
+///
+/// Shared: it has no state.
+final class AuthRequests {
+    private final Engine engine;
+    private final RaftRequests requests;
+    private final BlockingExecutor work;
+    private final PeerVersions others;
+
+    /// @param work hashes passwords
+    AuthRequests(Engine engine, RaftRequests requests, BlockingExecutor work) {
+        this.engine = engine;
+        this.requests = requests;
+        this.work = work;
+        this.others = new PeerVersions(engine);
+    }
+
+    /// Proposes it, if the caller may ask for it.
+    ///
+    /// @param type of the response
+    <T extends Message> void propose(
+            Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+        var refusal = malformed(request);
+        if (refusal != null) {
+            callback.refused(refusal);
+        } else {
+            requests.enter(
+                    authorizer,
+                    needs -> needs.request(request),
+                    callback,
+                    _ -> proposeAllowed(authorizer, request, type, callback));
+        }
+    }
+
+    private <T extends Message> void proposeAllowed(
+            Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+        if (request.hasAuthUserAdd()) {
+            var add = request.getAuthUserAdd();
+            var password = add.getOptions().getNoPassword() ? engine.hashing().unknowable() : add.getPassword();
+            hashed(
+                    password,
+                    callback,
+                    form -> requests.propose(authorizer, request.setAuthUserAdd(added(add, form)), type, callback));
+        } else if (request.hasAuthUserChangePassword()) {
+            var change = request.getAuthUserChangePassword();
+            hashed(
+                    change.getPassword(),
+                    callback,
+                    form -> requests.propose(
+                            authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback));
+        } else if (request.hasAuthRoleGrantPermission()
+                && AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())) {
+            var _ = others.all(PeerClient.Versions::takesPermissionsWithoutKeys).thenAccept(all -> {
+                if (all) {
+                    requests.propose(authorizer, request, type, callback);
+                } else {
+                    callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
+                }
+            });
+        } else {
+            requests.propose(authorizer, request, type, callback);
+        }
+    }
+
+    /// What would stop the process of every member of etcd 3.3 when it is applied.
+    private static @Nullable Refusal malformed(InternalRaftRequest.Builder request) {
+        if (request.hasAuthRoleAdd() && request.getAuthRoleAdd().getName().isEmpty()) {
+            return Refusal.ROLE_EMPTY;
+        }
+        if (request.hasAuthRoleGrantPermission()
+                && !request.getAuthRoleGrantPermission().hasPerm()) {
+            return Refusal.PERMISSION_NOT_GIVEN;
+        }
+        if ((request.hasAuthUserAdd()
+                        && AuthStore.isTooLong(request.getAuthUserAdd().getName()))
+                || (request.hasAuthRoleAdd()
+                        && AuthStore.isTooLong(request.getAuthRoleAdd().getName()))) {
+            return Refusal.REQUEST_TOO_LARGE;
+        }
+        return null;
+    }
+
+    // ---- passwords ----
+
+    /// How a password is proposed.
+    ///
+    /// @param hashed in base64; empty where each member hashes for itself
+    private record Form(String password, String hashed) {}
+
+    /// Without what etcd 3.3 does not know: a user that is to have no password would get in there with an
+    /// empty one, and has one that nobody knows instead.
+    private static AuthUserAddRequest added(AuthUserAddRequest add, Form form) {
+        return AuthUserAddRequest.newBuilder()
+                .setName(add.getName())
+                .setPassword(form.password())
+                .setHashedPassword(form.hashed())
+                .build();
+    }
+
+    private static AuthUserChangePasswordRequest changed(AuthUserChangePasswordRequest change, Form form) {
+        return AuthUserChangePasswordRequest.newBuilder()
+                .setName(change.getName())
+                .setPassword(form.password())
+                .setHashedPassword(form.hashed())
+                .build();
+    }
+
+    private void hashed(String password, Callback<?> callback, Consumer<Form> then) {
+        var _ = others.all(PeerClient.Versions::takesHashes).thenAccept(all -> {
+            if (!all) {
+                var part = hashedPart(password);
+                if (part.isValidUtf8()) {
+                    then.accept(new Form(part.toStringUtf8(), ""));
+                } else {
+                    callback.refused(Refusal.REQUEST_TOO_LARGE);
+                }
+                return;
+            }
+            work.later(callback, () -> {
+                var hash = engine.hashing().hash(password).toString(StandardCharsets.UTF_8);
+                var encoded = Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.UTF_8));
+                then.accept(new Form(engine.hashing().unknowable(), encoded));
+            });
+        });
+    }
+
+    /// What the hash of a password depends on. Later releases of etcd 3.4 refuse more than that when they apply it,
+    /// and the revision of their rights stays behind ours. It may end in the middle of a character.
+    private static ByteString hashedPart(String password) {
+        var bytes = ByteString.copyFromUtf8(password);
+        return bytes.substring(0, Math.min(bytes.size(), Bcrypt.MAX_BYTES));
+    }
+}

@@ -1,0 +1,159 @@
+package dev.cetera.node.request;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.InternalAuthenticateRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.AuthSnapshot;
+import dev.cetera.auth.PasswordHasher;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.token.TokenProvider;
+import java.util.function.Supplier;
+
+/// Exchanges passwords for tokens, and tokens for names. Checking a password takes as long as hundreds of
+/// other requests, so it is done by a few workers, and who finds them all busy with a long line before them is
+/// sent away. The password itself never leaves this member: the log says only who got a token.
+///
+/// Shared: it has no state.
+final class Authenticator {
+    /// Passwords are checked again when the rights have changed meanwhile; whoever changes them so fast that
+    /// this is not enough keeps everybody out anyhow.
+    private static final int MOST_TRIES = 10;
+
+    /// No password fits it. Where there is no such user this is checked instead, so that it takes as long.
+    private static final ByteString NOBODYS_HASH =
+            ByteString.copyFromUtf8("$2a$10$7EqJtq98hPqEX7fNZaFWoOhi5DUyLbVnwzAEhDV2MjmJIg5pKVY1y");
+
+    private static final Log LOG = Log.of("auth");
+    private static final Log SERVER_LOG = Log.of("etcdserver");
+
+    private final Engine engine;
+    private final Supplier<AuthSnapshot> rights;
+    private final TokenProvider tokenProvider;
+    private final PasswordHasher passwordHasher;
+    private final BlockingExecutor work;
+
+    /// @param work checks passwords
+    Authenticator(Engine engine, BlockingExecutor work) {
+        this.engine = engine;
+        this.rights = engine.machine().accounts()::now;
+        this.tokenProvider = engine.tokens();
+        this.passwordHasher = engine.hashing();
+        this.work = work;
+    }
+
+    /// Finds out whom a token was given to. One that says it was made known by an entry which is not applied
+    /// here is waited for.
+    void identify(String token, Callback<Caller> callback) {
+        long index = tokenProvider.knownFrom(token);
+        if (index < 0) {
+            callback.refused(Refusal.INVALID_TOKEN);
+        } else if (index <= engine.appliedIndex()) {
+            read(token, callback);
+        } else {
+            engine.whenApplied(index, new Callback<>() {
+                @Override
+                public void done(Long applied) {
+                    read(token, callback);
+                }
+
+                @Override
+                public void refused(Refusal why) {
+                    callback.refused(Refusal.INVALID_TOKEN);
+                }
+            });
+        }
+    }
+
+    private void read(String token, Callback<Caller> callback) {
+        var claim = tokenProvider.read(token);
+        if (claim == null) {
+            callback.refused(Refusal.INVALID_TOKEN);
+        } else {
+            callback.done(
+                    claim.revision() == TokenProvider.ANY_REVISION
+                            ? new Caller.User(claim.user())
+                            : new Caller.UserAtRevision(claim.user(), claim.revision()));
+        }
+    }
+
+    void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
+        engine.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback)));
+    }
+
+    private void attempt(AuthenticateRequest request, int tries, Callback<AuthenticateResponse> callback) {
+        var under = rights.get();
+        if (!under.enabled()) {
+            callback.refused(Refusal.AUTH_NOT_ENABLED);
+            return;
+        }
+        work.later(callback, () -> {
+            var hash = under.passwordHash(request.getName());
+            boolean fits = passwordHasher.matches(hash == null ? NOBODYS_HASH : hash, request.getPassword());
+            if (hash == null || !fits) {
+                var name = Log.shown(request.getName());
+                LOG.notice("authentication failed, invalid password for user " + name);
+                SERVER_LOG.error("invalid authentication request to user " + name + " was issued");
+                callback.refused(Refusal.AUTH_FAILED);
+            } else {
+                var newToken = tokenProvider.issue(request.getName(), under.revision());
+                if (newToken == null) {
+                    callback.refused(Refusal.AUTH_FAILED);
+                } else {
+                    propose(request, under, newToken, tries, callback);
+                }
+            }
+        });
+    }
+
+    private void propose(
+            AuthenticateRequest request,
+            AuthSnapshot under,
+            TokenProvider.NewToken newToken,
+            int tries,
+            Callback<AuthenticateResponse> callback) {
+        var logged = InternalAuthenticateRequest.newBuilder()
+                .setName(request.getName())
+                .setSimpleToken(newToken.logged());
+        engine.propose(
+                InternalRaftRequest.newBuilder().setAuthenticate(logged),
+                AuthInfo.NOBODY,
+                Callback.onTheWayTo(callback, outcome -> {
+                    switch (outcome) {
+                        case Outcome.Done<? extends Message>(var response) -> {
+                            var token = newToken.signed().isEmpty()
+                                    ? ((AuthenticateResponse) response).getToken()
+                                    : newToken.signed();
+                            give(request, under, token, tries, callback);
+                        }
+                        case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
+                    }
+                }));
+    }
+
+    /// The password may have been another one's by the time the log said yes.
+    private void give(
+            AuthenticateRequest request,
+            AuthSnapshot under,
+            String token,
+            int tries,
+            Callback<AuthenticateResponse> callback) {
+        if (rights.get().revision() == under.revision()) {
+            callback.done(AuthenticateResponse.newBuilder().setToken(token).build());
+        } else if (tries < MOST_TRIES) {
+            LOG.info("revision when password checked is obsolete, retrying");
+            attempt(request, tries + 1, callback);
+        } else {
+            callback.refused(Refusal.OLD_AUTH_REVISION);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.cetera.node.request;
+
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
+import dev.cetera.node.StreamedRange;
+import dev.cetera.schema.KeyValue;
+import java.util.List;
+
+/// A long answer that ends also for a client that always reads on, but too slowly: what it holds, pages of the file
+/// or a share of the heap, others need. Shared, as the one that it is made of.
+///
+/// @param beganNanos by that time
+record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) implements StreamedRange {
+    /// For all of it, whatever its length.
+    private static final long PATIENCE_NANOS = 600_000_000_000L;
+
+    /// Beyond that: 250 KB a second.
+    private static final long NANOS_PER_BYTE = 4_000;
+
+    @Override
+    public long number() {
+        return list.number();
+    }
+
+    @Override
+    public long bytes() {
+        return list.bytes();
+    }
+
+    @Override
+    public void next(long bytes, Callback<List<KeyValue>> callback) {
+        if (time.nanos() - beganNanos > PATIENCE_NANOS + bytes() * NANOS_PER_BYTE) {
+            close();
+        }
+        list.next(bytes, callback);
+    }
+
+    @Override
+    public void all(Callback<List<KeyValue>> callback) {
+        list.all(callback);
+    }
+
+    @Override
+    public void close() {
+        list.close();
+    }
+}

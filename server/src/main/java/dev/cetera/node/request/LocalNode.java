@@ -1,0 +1,389 @@
+package dev.cetera.node.request;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmResponse;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.CompactionResponse;
+import dev.cetera.api.etcdserverpb.DefragmentResponse;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.HashResponse;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberAddResponse;
+import dev.cetera.api.etcdserverpb.MemberListResponse;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteResponse;
+import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
+import dev.cetera.api.etcdserverpb.MemberRemoveResponse;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.MemberUpdateResponse;
+import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
+import dev.cetera.api.etcdserverpb.MoveLeaderResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.auth.Authorization;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import dev.cetera.node.Node;
+import dev.cetera.node.RawRangeResponse;
+import dev.cetera.node.SnapshotSource;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.raft.Role;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One member's side of [Node]: what is asked of it goes to an [Engine], from whichever thread it comes, and
+/// what may take long is put into other hands. It has no thread and no clock of its own, so it serves in a
+/// simulation as it does in a process.
+///
+/// A desk serves one caller; the first one is the member's own, and the others are made by [#as]. What they
+/// share has no caller.
+///
+/// Shared: any thread may call any method.
+public final class LocalNode implements Node {
+    /// What the desks of all callers have in common.
+    private record Handlers(
+            MemberRequests changes,
+            KeyRequests keys,
+            LeaseRequests leases,
+            MaintenanceRequests maintenance,
+            AuthRequests accounts,
+            Authenticator authentication) {}
+
+    private final Engine engine;
+    private final Handlers handlers;
+    private final Authorizer authorizer;
+    private final LocalNode nobodys;
+
+    /// The member's own.
+    ///
+    /// @param work for what may take long
+    public LocalNode(Engine engine, BlockingExecutor work) {
+        this(engine, work, work, work, work);
+    }
+
+    /// As above, with others for what must not take the place of other long work.
+    ///
+    /// @param passwords   for hashing and checking them
+    /// @param maintenance for what may have to wait for the end of a defragmentation
+    /// @param keyHashes   for hashes of all keys
+    public LocalNode(
+            Engine engine,
+            BlockingExecutor work,
+            BlockingExecutor passwords,
+            BlockingExecutor maintenance,
+            BlockingExecutor keyHashes) {
+        var requests = new RaftRequests(engine);
+        this.engine = engine;
+        this.handlers = new Handlers(
+                new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
+                new KeyRequests(engine.machine(), requests, work, engine.time(), engine.meters()),
+                new LeaseRequests(engine, requests, work),
+                new MaintenanceRequests(engine, requests, keyHashes, maintenance),
+                new AuthRequests(engine, requests, passwords),
+                new Authenticator(engine, passwords));
+        this.authorizer = new Authorizer(engine.machine(), new Caller.Member());
+        this.nobodys = new LocalNode(engine, handlers);
+    }
+
+    /// Nobody's.
+    private LocalNode(Engine engine, Handlers handlers) {
+        this.engine = engine;
+        this.handlers = handlers;
+        this.authorizer = new Authorizer(engine.machine(), new Caller.Anonymous());
+        this.nobodys = this;
+    }
+
+    private LocalNode(Engine engine, Handlers handlers, Caller caller, LocalNode nobodys) {
+        this.engine = engine;
+        this.handlers = handlers;
+        this.authorizer = new Authorizer(engine.machine(), caller);
+        this.nobodys = nobodys;
+    }
+
+    // ---- who asks ----
+
+    @Override
+    public Node as(Caller caller) {
+        return caller instanceof Caller.Anonymous ? nobodys : new LocalNode(engine, handlers, caller, nobodys);
+    }
+
+    @Override
+    public boolean asksWho() {
+        return authorizer.rights().enabled();
+    }
+
+    @Override
+    public long authRevision() {
+        return authorizer.rights().revision();
+    }
+
+    @Override
+    public void identify(String token, Callback<Caller> callback) {
+        handlers.authentication().identify(token, callback);
+    }
+
+    @Override
+    public void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
+        handlers.authentication().authenticate(request, callback);
+    }
+
+    @Override
+    public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+        handlers.accounts().propose(authorizer, request, type, callback);
+    }
+
+    @Override
+    public @Nullable Refusal mayWatch(byte[] key, byte[] rangeEnd) {
+        return authorizer.refuses(needs -> needs.watch(key, rangeEnd));
+    }
+
+    // ---- who answers ----
+
+    @Override
+    public long clusterId() {
+        return engine.clusterId();
+    }
+
+    @Override
+    public long memberId() {
+        return engine.memberId();
+    }
+
+    @Override
+    public long term() {
+        return engine.status().term();
+    }
+
+    @Override
+    public long revision() {
+        return engine.machine().store().view().revision();
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return engine.status().leader() != 0;
+    }
+
+    @Override
+    public void whenLeaderless(Runnable then) {
+        engine.leaderLoss().await(then);
+    }
+
+    @Override
+    public void notWhenLeaderless(Runnable then) {
+        engine.leaderLoss().forget(then);
+    }
+
+    @Override
+    public boolean isLeader() {
+        return engine.status().role() == Role.LEADER;
+    }
+
+    @Override
+    public String clusterVersion() {
+        var version = engine.machine().members().now().version();
+        return version == null ? "not_decided" : version.text();
+    }
+
+    @Override
+    public List<AlarmMember> alarms() {
+        return engine.machine().alarms().list();
+    }
+
+    @Override
+    public ResponseMemoryBudget room() {
+        return engine.machine().room();
+    }
+
+    // ---- key-value ----
+
+    @Override
+    public void range(RangeRequest request, Callback<RawRangeResponse> callback) {
+        handlers.keys().range(authorizer, request, callback);
+    }
+
+    @Override
+    public void put(PutRequest request, Callback<PutResponse> callback) {
+        handlers.keys().put(authorizer, request, callback);
+    }
+
+    @Override
+    public void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
+        handlers.keys().deleteRange(authorizer, request, callback);
+    }
+
+    @Override
+    public void txn(TxnRequest request, Callback<TxnResponse> callback) {
+        handlers.keys().txn(authorizer, request, callback);
+    }
+
+    @Override
+    public void compact(CompactionRequest request, Callback<CompactionResponse> callback) {
+        handlers.keys().compact(authorizer, request, callback);
+    }
+
+    @Override
+    public void linearize(Callback<Long> callback) {
+        handlers.keys().linearize(callback);
+    }
+
+    // ---- leases ----
+
+    @Override
+    public void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
+        handlers.leases().grant(authorizer, request, callback);
+    }
+
+    @Override
+    public void leaseRevoke(LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback) {
+        handlers.leases().revoke(authorizer, request, callback);
+    }
+
+    @Override
+    public void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback) {
+        handlers.leases().renew(authorizer, leaseId, callback);
+    }
+
+    @Override
+    public void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        handlers.leases().timeToLive(authorizer, request, callback);
+    }
+
+    @Override
+    public void leaseLeases(Callback<LeaseLeasesResponse> callback) {
+        handlers.leases().list(authorizer, callback);
+    }
+
+    // ---- what other members ask ----
+
+    @Override
+    public List<dev.cetera.cluster.Member> members() {
+        return engine.machine().members().now().members();
+    }
+
+    @Override
+    public void caughtUp(Callback<Long> callback) {
+        engine.caughtUp(callback);
+    }
+
+    @Override
+    public void renewAsPrimary(long lease, Callback<Long> callback) {
+        engine.renewAsPrimary(lease, callback);
+    }
+
+    @Override
+    public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
+        return engine.timeToLiveHere(request);
+    }
+
+    // ---- cluster and maintenance ----
+
+    @Override
+    public void alarm(AlarmRequest request, Callback<AlarmResponse> callback) {
+        handlers.maintenance().alarm(authorizer, request, callback);
+    }
+
+    @Override
+    public void status(Callback<StatusResponse> callback) {
+        handlers.maintenance().status(callback);
+    }
+
+    @Override
+    public void defragment(Callback<DefragmentResponse> callback) {
+        ifOperator(callback, () -> handlers.maintenance().defragment(callback));
+    }
+
+    @Override
+    public void hash(Callback<HashResponse> callback) {
+        ifOperator(callback, () -> handlers.maintenance().hash(callback));
+    }
+
+    @Override
+    public void hashKv(long revision, Callback<HashKVResponse> callback) {
+        ifOperator(callback, () -> handlers.maintenance().hashKv(revision, callback));
+    }
+
+    @Override
+    public void snapshot(Callback<SnapshotSource> callback) {
+        ifOperator(callback, () -> handlers.maintenance().snapshot(callback));
+    }
+
+    @Override
+    public void memberList(Callback<MemberListResponse> callback) {
+        callback.done(MemberListResponse.newBuilder()
+                .addAllMembers(MemberRequests.list(engine.membership()))
+                .build());
+    }
+
+    @Override
+    public void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback) {
+        ifRoot(callback, () -> handlers.changes().add(authorizer, request, callback));
+    }
+
+    @Override
+    public void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
+        ifRoot(callback, () -> handlers.changes().remove(authorizer, request, callback));
+    }
+
+    @Override
+    public void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
+        ifRoot(callback, () -> handlers.changes().update(authorizer, request, callback));
+    }
+
+    @Override
+    public void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
+        ifRoot(callback, () -> handlers.changes().promote(request, callback));
+    }
+
+    @Override
+    public void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
+        ifRoot(callback, () -> transfer(request, callback));
+    }
+
+    private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
+        var target = engine.membership().member(request.getTargetID());
+        if (isLeader() && (target == null || target.learner())) {
+            callback.refused(Refusal.BAD_TRANSFEREE);
+            return;
+        }
+        engine.transferLeader(
+                request.getTargetID(),
+                Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
+    }
+
+    private void ifRoot(Callback<?> callback, Runnable then) {
+        authorizer.enter(Authorization::root, callback, then);
+    }
+
+    /// As [#ifRoot], in the words that maintenance has for it.
+    private void ifOperator(Callback<?> callback, Runnable then) {
+        var why = authorizer.refuses(Authorization::root);
+        if (why == null) {
+            then.run();
+        } else {
+            callback.refused(why.raw());
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.cetera.api.etcdserverpb.AlarmResponse;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.DefragmentResponse;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.HashResponse;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.auth.Authorization;
+import dev.cetera.disk.DiskFullException;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.SnapshotSource;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.snapshot.BackendSnapshotSource;
+import dev.cetera.raft.Status;
+
+/// What operators ask of a member: its state, its file, its alarms. Shared: it has no state.
+final class MaintenanceRequests {
+    private static final Log LOG = Log.of("etcdserver/api/v3rpc");
+
+    private final Engine engine;
+    private final RaftRequests requests;
+    private final BlockingExecutor keyHashes;
+    private final BlockingExecutor writing;
+
+    /// @param keyHashes for hashes of all keys
+    /// @param writing   for what writes to the backend file, and so may have to wait for the end of a
+    ///     defragmentation
+    MaintenanceRequests(Engine engine, RaftRequests requests, BlockingExecutor keyHashes, BlockingExecutor writing) {
+        this.engine = engine;
+        this.requests = requests;
+        this.keyHashes = keyHashes;
+        this.writing = writing;
+    }
+
+    void alarm(Authorizer authorizer, AlarmRequest request, Callback<AlarmResponse> callback) {
+        if (raisesNothing(request)) {
+            requests.enter(
+                    authorizer, Authorization::root, callback, _ -> callback.done(AlarmResponse.getDefaultInstance()));
+            return;
+        }
+        requests.propose(authorizer, InternalRaftRequest.newBuilder().setAlarm(request), AlarmResponse.class, callback);
+    }
+
+    /// No alarm, of nobody. It encodes to nothing, and members of etcd would store it under that: their file takes
+    /// no empty key, so the entry would end them, and again at each start.
+    private static boolean raisesNothing(AlarmRequest request) {
+        return request.getAction() == AlarmAction.ACTIVATE
+                && request.getAlarm() == AlarmType.NONE
+                && request.getMemberID() == 0;
+    }
+
+    void status(Callback<StatusResponse> callback) {
+        Status status = engine.status();
+        var backend = engine.machine().backend();
+        var response = StatusResponse.newBuilder()
+                .setDbSize(backend.size())
+                .setDbSizeInUse(backend.sizeInUse())
+                .setLeader(status.leader())
+                .setRaftIndex(engine.appliedIndex())
+                .setRaftAppliedIndex(engine.appliedIndex())
+                .setRaftTerm(status.term());
+        if (status.leader() == 0) {
+            response.addErrors(Refusal.NO_LEADER.text());
+        }
+        for (var alarm : engine.machine().alarms().list()) {
+            response.addErrors(
+                    "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " alarm:" + alarm.getAlarm() + " ");
+        }
+        callback.done(response.build());
+    }
+
+    void defragment(Callback<DefragmentResponse> callback) {
+        write("defragment the storage backend", callback, () -> {
+            long began = engine.time().nanos();
+            engine.machine().backend().defragment();
+            engine.meters().defragmented(engine.time().nanos() - began);
+            callback.done(DefragmentResponse.getDefaultInstance());
+        });
+    }
+
+    void hash(Callback<HashResponse> callback) {
+        write("hash the storage backend", callback, () -> {
+            long began = engine.time().nanos();
+            int hash = engine.machine().backend().hash();
+            engine.meters().hashed(engine.time().nanos() - began);
+            callback.done(HashResponse.newBuilder().setHash(hash).build());
+        });
+    }
+
+    void hashKv(long revision, Callback<HashKVResponse> callback) {
+        // Whoever asks for the hash of now learns only from the header when that was.
+        boolean current = revision <= 0;
+        keyHashes.later(callback, () -> {
+            long began = engine.time().nanos();
+            var hash = engine.machine().store().hashKv(revision);
+            engine.meters().hashedKeys(engine.time().nanos() - began);
+            switch (hash) {
+                case Outcome.Done<KvHash>(var found) ->
+                    callback.done(HashKVResponse.newBuilder()
+                            .setHeader(ResponseHeader.newBuilder().setRevision(current ? found.revision() : 0))
+                            .setHash(found.hash())
+                            .setCompactRevision(found.compactRevision())
+                            .build());
+                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
+            }
+        });
+    }
+
+    void snapshot(Callback<SnapshotSource> callback) {
+        write("take a snapshot of the storage backend", callback, () -> {
+            engine.machine().backend().commit();
+            callback.done(new BackendSnapshotSource(engine.machine().backend().snapshot(), _ -> {}, engine::fail));
+        });
+    }
+
+    /// Where there is no room for it, only the client is told: the file is as it was before, and in use.
+    private void write(String what, Callback<?> callback, BlockingExecutor.Job job) {
+        writing.later(callback, () -> {
+            try {
+                job.run();
+            } catch (DiskFullException full) {
+                if (!engine.machine().backend().isWritable()) {
+                    throw full;
+                }
+                LOG.error("failed to " + what + " (" + full.getMessage() + ")");
+                callback.refused(Refusal.NO_SPACE);
+            }
+        });
+    }
+}

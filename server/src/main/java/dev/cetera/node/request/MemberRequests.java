@@ -1,0 +1,174 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberAddResponse;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteResponse;
+import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
+import dev.cetera.api.etcdserverpb.MemberRemoveResponse;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.MemberUpdateResponse;
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
+import dev.cetera.cluster.MembershipRefusal;
+import dev.cetera.cluster.PeerUrls;
+import dev.cetera.config.Clustering.Caution;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.raft.Capabilities;
+import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.raft.ConfChange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Changes of the membership that operators ask for: looked at here, then proposed, then judged once more by
+/// every member alike when they are applied.
+///
+/// Shared: any thread may call any method, none blocks.
+final class MemberRequests {
+    private final Engine engine;
+    private final RaftRequests requests;
+    private final MemberConfig config;
+    private final RaftTransport transport;
+    private final TimeSource time;
+
+    MemberRequests(
+            Engine engine, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
+        this.engine = engine;
+        this.requests = requests;
+        this.config = config;
+        this.transport = transport;
+        this.time = time;
+    }
+
+    static List<Member> list(Membership now) {
+        return now.members().stream().map(MemberRequests::message).toList();
+    }
+
+    private static Member message(dev.cetera.cluster.Member member) {
+        return Member.newBuilder()
+                .setID(member.id())
+                .setName(member.name())
+                .addAllPeerURLs(member.peerUrls())
+                .addAllClientURLs(member.clientUrls())
+                .setIsLearner(member.learner())
+                .build();
+    }
+
+    void add(Authorizer authorizer, MemberAddRequest request, Callback<MemberAddResponse> callback) {
+        List<String> urls;
+        try {
+            urls = PeerUrls.parse(request.getPeerURLsList());
+        } catch (BadClusterException _) {
+            callback.refused(Refusal.BAD_MEMBER_URLS);
+            return;
+        }
+        long id = MemberId.added(urls, time.unixNanos() / 1_000_000_000);
+        var added = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
+        var why = request.getIsLearner() ? capabilities().refusesLearners() : null;
+        if (why == null) {
+            why = whenStrict(() -> judge().add(added));
+        }
+        propose(
+                authorizer,
+                why,
+                requestId -> Members.add(requestId, added),
+                callback,
+                now -> callback.done(MemberAddResponse.newBuilder()
+                        .setMember(message(added))
+                        .addAllMembers(list(now))
+                        .build()));
+    }
+
+    void remove(Authorizer authorizer, MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
+        propose(
+                authorizer,
+                whenStrict(() -> judge().remove(request.getID())),
+                requestId -> Members.remove(requestId, request.getID()),
+                callback,
+                now -> callback.done(MemberRemoveResponse.newBuilder()
+                        .addAllMembers(list(now))
+                        .build()));
+    }
+
+    /// URLs that can't be read would stop members of etcd; so they are refused here, where etcd takes them.
+    void update(Authorizer authorizer, MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
+        var urls = new ArrayList<String>();
+        try {
+            for (var url : request.getPeerURLsList()) {
+                urls.addAll(PeerUrls.parse(List.of(url)));
+            }
+        } catch (BadClusterException _) {
+            urls.clear();
+        }
+        boolean isMember = engine.membership().member(request.getID()) != null;
+        var why = isMember ? Refusal.BAD_MEMBER_URLS : Refusal.MEMBER_NOT_FOUND;
+        propose(
+                authorizer,
+                urls.isEmpty() ? why : null,
+                requestId -> Members.update(requestId, request.getID(), urls),
+                callback,
+                now -> callback.done(MemberUpdateResponse.newBuilder()
+                        .addAllMembers(list(now))
+                        .build()));
+    }
+
+    /// Learners are made voters where the cluster's version has learners. A release that refuses to be a
+    /// member of such a cluster has none to promote.
+    void promote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
+        var why = capabilities().refusesLearners();
+        callback.refused(why == null ? Refusal.MEMBER_NOT_LEARNER : why);
+    }
+
+    private Capabilities capabilities() {
+        return new Capabilities(engine.membership().version());
+    }
+
+    private StrictReconfigCheck judge() {
+        return new StrictReconfigCheck(engine.membership(), engine.memberId(), transport::activeSince, time.nanos());
+    }
+
+    private @Nullable Refusal whenStrict(Supplier<@Nullable Refusal> judgement) {
+        return config.clustering().caution() == Caution.STRICT ? judgement.get() : null;
+    }
+
+    /// @param beforehand why not, known without asking the other members: so it is told without a quorum, too
+    private void propose(
+            Authorizer authorizer,
+            @Nullable Refusal beforehand,
+            LongFunction<ConfChange> change,
+            Callback<?> callback,
+            Consumer<Membership> then) {
+        if (beforehand != null) {
+            callback.refused(beforehand);
+            return;
+        }
+        requests.reconfigure(authorizer, change, Callback.onTheWayTo(callback, outcome -> {
+            switch (outcome) {
+                case ConfChangeResult.Done(var now) -> then.accept(now);
+                case ConfChangeResult.Refused(var why) -> callback.refused(refusal(why));
+            }
+        }));
+    }
+
+    private static Refusal refusal(MembershipRefusal why) {
+        return switch (why) {
+            case ID_REMOVED, ID_NOT_FOUND -> Refusal.MEMBER_NOT_FOUND;
+            case ID_EXISTS -> Refusal.MEMBER_EXISTS;
+            case PEER_URL_EXISTS -> Refusal.PEER_URL_EXISTS;
+            case NOT_A_LEARNER -> Refusal.MEMBER_NOT_LEARNER;
+            case TOO_MANY_LEARNERS -> Refusal.TOO_MANY_LEARNERS;
+        };
+    }
+}

@@ -1,0 +1,51 @@
+package dev.cetera.node.request;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.spi.PeerClient;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/// What the other members say of their programs, each time that they are asked. Who is not connected says nothing,
+/// and nobody waits for it.
+///
+/// Shared: it has no state.
+final class PeerVersions {
+    private final Engine engine;
+
+    PeerVersions(Engine engine) {
+        this.engine = engine;
+    }
+
+    /// Whether every one of them says so.
+    CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> what) {
+        var all = CompletableFuture.completedFuture(true);
+        for (var member : others()) {
+            all = all.thenCombine(says(member, what), Boolean::logicalAnd);
+        }
+        return all;
+    }
+
+    /// Whether any of them says so.
+    CompletableFuture<Boolean> any(Predicate<PeerClient.Versions> what) {
+        var any = CompletableFuture.completedFuture(false);
+        for (var member : others()) {
+            any = any.thenCombine(says(member, what), Boolean::logicalOr);
+        }
+        return any;
+    }
+
+    private List<Member> others() {
+        return engine.membership().members().stream()
+                .filter(member -> member.id() != engine.memberId())
+                .toList();
+    }
+
+    private CompletableFuture<Boolean> says(Member member, Predicate<PeerClient.Versions> what) {
+        if (engine.link().activeSince(member.id()).isEmpty()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return engine.peers().versions(member).handle((versions, _) -> versions != null && what.test(versions));
+    }
+}

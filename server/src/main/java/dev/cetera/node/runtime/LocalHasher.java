@@ -1,0 +1,65 @@
+package dev.cetera.node.runtime;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.logs.Log;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.raft.Role;
+
+/// This member's keys, and what it does where they are not as the others'. Shared: it has no state.
+final class LocalHasher implements CorruptionCheck.LocalState {
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final Engine engine;
+    private final BlockingExecutor work;
+
+    LocalHasher(Engine engine, BlockingExecutor work) {
+        this.engine = engine;
+        this.work = work;
+    }
+
+    @Override
+    public void hash(Callback<KvHash> callback) {
+        work.later(callback, () -> {
+            switch (engine.machine().store().hashKv(0)) {
+                case Outcome.Done<KvHash>(var found) -> callback.done(found);
+                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
+            }
+        });
+    }
+
+    @Override
+    public void linearize(Callback<Long> callback) {
+        engine.linearize(callback);
+    }
+
+    @Override
+    public boolean leads() {
+        return engine.status().role() == Role.LEADER;
+    }
+
+    @Override
+    public void raiseCorrupt(long member) {
+        var alarm = AlarmRequest.newBuilder()
+                .setMemberID(member)
+                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                .setAlarm(AlarmType.CORRUPT);
+        engine.propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
+            @Override
+            public void done(Outcome<? extends Message> outcome) {}
+
+            @Override
+            public void refused(Refusal why) {
+                LOG.warning("failed to raise the alarm CORRUPT for " + MemberId.text(member) + " (" + why.text() + ")");
+            }
+        });
+    }
+}

@@ -1,0 +1,59 @@
+package dev.cetera.node.snapshot;
+
+import dev.cetera.node.SnapshotSource;
+import dev.cetera.schema.Snapshot;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/// The backend file as one commit left it, read once. Confined to one thread at a time.
+public final class BackendSnapshotSource implements SnapshotSource {
+    private final Snapshot file;
+    private final LongConsumer whenRead;
+    private final Consumer<Throwable> fatal;
+    private final byte[] piece = new byte[1 << 16];
+    private long position;
+    private boolean read;
+
+    /// @param whenRead told the size when all of it was read
+    /// @param fatal    told what keeps it from being read; the member must stop then, as for any other page
+    public BackendSnapshotSource(Snapshot file, LongConsumer whenRead, Consumer<Throwable> fatal) {
+        this.file = file;
+        this.whenRead = whenRead;
+        this.fatal = fatal;
+    }
+
+    @Override
+    public long size() {
+        return file.size();
+    }
+
+    @Override
+    public int read(ByteBuffer into) {
+        int length = readPiece(Math.min(piece.length, into.remaining()));
+        if (length > 0) {
+            into.put(piece, 0, length);
+            position += length;
+        }
+        if (position == size() && !read) {
+            read = true;
+            whenRead.accept(position);
+        }
+        return length;
+    }
+
+    /// The file is mapped: a page that the disk can't read is an [InternalError] here, not an exception.
+    private int readPiece(int most) {
+        try {
+            return file.readCopy(position, piece, 0, most);
+        } catch (RuntimeException | Error broken) {
+            fatal.accept(broken);
+            throw broken;
+        }
+    }
+
+    @Override
+    public void close() {
+        file.close();
+    }
+}

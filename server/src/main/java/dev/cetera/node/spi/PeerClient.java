@@ -1,0 +1,110 @@
+package dev.cetera.node.spi;
+
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.cluster.ClusterVersion;
+import dev.cetera.cluster.Member;
+import dev.cetera.node.bootstrap.Bootstrap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Questions to other members beside raft's messages. Each is asked at the member's peer URLs in order until
+/// one answers, and fails with a [PeerException] (text for the log) when none does. Nothing blocks; every
+/// future completes within a bounded time, from any thread.
+///
+/// Shared: any thread may call any method.
+public interface PeerClient {
+    /// What a member says of itself.
+    ///
+    /// @param server  its release, such as `3.3.27`
+    /// @param cluster the cluster's version, such as `3.3.0`, or `not_decided`
+    /// @param program `cetera`; empty for one of etcd, which does not say
+    record Versions(String server, String cluster, String program) {
+        private static final String OURS = "cetera";
+
+        /// The first releases of etcd 3.4 and 3.5 that read all leases from their file.
+        private static final ClusterVersion KEEPS_LEASES = new ClusterVersion(3, 4, 20);
+
+        private static final ClusterVersion KEEPS_LEASES_TOO = new ClusterVersion(3, 5, 3);
+
+        /// Of a member of etcd.
+        public Versions(String server, String cluster) {
+            this(server, cluster, "");
+        }
+
+        /// Whether it takes a password that is hashed already.
+        public boolean takesHashes() {
+            return program.equals(OURS);
+        }
+
+        /// Whether it forgets leases with a negative id, and that with the largest, each time that it starts.
+        public boolean forgetsLeases() {
+            var release = ClusterVersion.parse(server);
+            if (program.equals(OURS) || release == null) {
+                return false;
+            }
+            boolean older = release.compareTo(KEEPS_LEASES_TOO.withoutPatch()) < 0;
+            return release.compareTo(older ? KEEPS_LEASES : KEEPS_LEASES_TOO) < 0;
+        }
+
+        /// Whether it takes a permission for no key at all. Later releases of etcd 3.4 refuse one when they apply
+        /// it, and the revision of their rights stays behind ours.
+        public boolean takesPermissionsWithoutKeys() {
+            var release = ClusterVersion.parse(server);
+            return release != null && release.withoutPatch().compareTo(Bootstrap.RELEASE.withoutPatch()) <= 0;
+        }
+    }
+
+    /// A running cluster as one of its members describes it.
+    record ClusterView(long clusterId, List<Member> members) {}
+
+    CompletableFuture<Versions> versions(Member member);
+
+    /// Asked before this member has an identity of its own.
+    CompletableFuture<ClusterView> members(String peerUrl);
+
+    /// Renews a lease with the leader: the seconds until it ends, 0 for a lease that there is not.
+    CompletableFuture<Long> renew(Member leader, long lease);
+
+    /// What the leader knows of a lease: TTL -1 for a lease that there is not.
+    CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request);
+
+    /// The hash of a member's keys, with the member's current revision in the header. Refusals are `COMPACTED`
+    /// and `FUTURE_REVISION`.
+    ///
+    /// @param revision 0 for the member's current one
+    CompletableFuture<HashKVResponse> hashKv(Member member, long revision);
+
+    /// Nobody to ask.
+    PeerClient NONE = new PeerClient() {
+        private <T> CompletableFuture<T> nobody() {
+            return CompletableFuture.failedFuture(new PeerException("there is no other member"));
+        }
+
+        @Override
+        public CompletableFuture<Versions> versions(Member member) {
+            return nobody();
+        }
+
+        @Override
+        public CompletableFuture<ClusterView> members(String peerUrl) {
+            return nobody();
+        }
+
+        @Override
+        public CompletableFuture<Long> renew(Member leader, long lease) {
+            return nobody();
+        }
+
+        @Override
+        public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request) {
+            return nobody();
+        }
+
+        @Override
+        public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
+            return nobody();
+        }
+    };
+}

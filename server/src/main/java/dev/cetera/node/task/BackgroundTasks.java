@@ -1,0 +1,143 @@
+package dev.cetera.node.task;
+
+import dev.cetera.apply.StateMachine;
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.Callback;
+import dev.cetera.node.apply.AppliedIndexWaiters;
+import dev.cetera.node.lease.LeaderForwarder;
+import dev.cetera.node.lease.LeaseExpiry;
+import dev.cetera.node.lease.LeaseRenewer;
+import dev.cetera.node.lease.LeaseRouter;
+import dev.cetera.node.raft.NoLeaderNotifier;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.raft.Status;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// What a member does of its own accord, most of it from time to time and some only while it leads. Shared:
+/// its parts are.
+public final class BackgroundTasks {
+    private static final int MEMBERS_WAITING = 65_536;
+
+    private static final int TOKENS_WAITING = 4_096;
+
+    private final LeaseRenewer leaseRenewer;
+    private final LeaderForwarder questions;
+    private final NoLeaderNotifier noLeaderNotifier;
+    private final LeaseRouter leaseRouter;
+    private final AppliedIndexWaiters appliedIndexWaiters = new AppliedIndexWaiters(MEMBERS_WAITING);
+    /// Anybody can make up a token that has to be waited for; that must not take the places of other members, which
+    /// renew leases here.
+    private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(TOKENS_WAITING);
+    private final LeaseExpiry leaseExpiry;
+    private final V2KeyExpiry v2KeyExpiry;
+    private final AttributePublisher attributePublisher;
+    private final VersionMonitor versions;
+    private final AutoCompaction compaction;
+
+    public BackgroundTasks(
+            MemberConfig config,
+            long memberId,
+            long clusterId,
+            StateMachine machine,
+            Supplier<Status> status,
+            Proposer proposer,
+            Consumer<Callback<Long>> linearize,
+            NodeEnvironment around) {
+        var time = around.time();
+        this.leaseRenewer = new LeaseRenewer(machine.leases(), time, config, linearize);
+        this.questions = new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
+        this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
+        this.leaseRouter = new LeaseRouter(leaseRenewer, questions, machine.leases(), around.peers(), time, config);
+        this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.meters());
+        this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer);
+        this.attributePublisher = new AttributePublisher(
+                config, memberId, clusterId, time, status, machine.members()::now, proposer, around.published());
+        this.versions = new VersionMonitor(memberId, machine.members(), around.peers(), time, status, proposer);
+        this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
+    }
+
+    public LeaseRenewer keepAlives() {
+        return leaseRenewer;
+    }
+
+    public NoLeaderNotifier leaderLoss() {
+        return noLeaderNotifier;
+    }
+
+    public LeaseRouter leaseKeeper() {
+        return leaseRouter;
+    }
+
+    /// For what other members ask.
+    public AppliedIndexWaiters catchingUp() {
+        return appliedIndexWaiters;
+    }
+
+    /// For tokens of entries that are not applied here.
+    public AppliedIndexWaiters tokens() {
+        return tokens;
+    }
+
+    /// Every tick.
+    public void tick(long nowNanos) {
+        questions.tick();
+        noLeaderNotifier.tick(nowNanos);
+        appliedIndexWaiters.expire(nowNanos);
+        tokens.expire(nowNanos);
+        compaction.tick(nowNanos);
+    }
+
+    public void applied(long index) {
+        appliedIndexWaiters.applied(index);
+        tokens.applied(index);
+    }
+
+    /// Every 500 ms.
+    public void sweep(long nowNanos) {
+        questions.expire(nowNanos);
+        leaseRenewer.expire(nowNanos);
+        leaseExpiry.revokeEnded(nowNanos);
+        v2KeyExpiry.check();
+        attributePublisher.unlessKnown();
+        versions.check();
+    }
+
+    /// This member leads a term, and counts leases down.
+    public void promoted(long term) {
+        leaseExpiry.promoted(term);
+        versions.newTerm();
+        attributePublisher.unlessKnown();
+    }
+
+    /// This member has stopped counting leases down.
+    public void demoted() {
+        leaseExpiry.demoted();
+        leaseRenewer.demoted();
+    }
+
+    public void revoked(long lease) {
+        leaseRenewer.revoked(lease);
+    }
+
+    /// A request of the v2 API was applied; members' attributes and the cluster's version come that way.
+    public void legacyApplied(long requestId) {
+        attributePublisher.applied(requestId);
+        attributePublisher.unlessKnown();
+        versions.check();
+    }
+
+    /// The membership came as a whole, by a snapshot.
+    public void membersLoaded(Membership members) {
+        attributePublisher.loaded(members);
+    }
+
+    public void close() {
+        leaseRenewer.close();
+        questions.close();
+        appliedIndexWaiters.close();
+        tokens.close();
+    }
+}

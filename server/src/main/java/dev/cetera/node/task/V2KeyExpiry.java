@@ -1,0 +1,33 @@
+package dev.cetera.node.task;
+
+import dev.cetera.apply.StateMachine;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.raft.Role;
+import dev.cetera.raft.Status;
+import dev.cetera.v2.V2Store;
+import java.util.function.Supplier;
+
+/// Has a leader end the keys of the v2 API whose time is over: clients of Go members set them, and all members let
+/// go of them at the same entry. Confined to whoever sweeps.
+final class V2KeyExpiry {
+    private final StateMachine machine;
+    private final TimeSource time;
+    private final Supplier<Status> status;
+    private final Proposer proposer;
+
+    V2KeyExpiry(StateMachine machine, TimeSource time, Supplier<Status> status, Proposer proposer) {
+        this.machine = machine;
+        this.time = time;
+        this.status = status;
+        this.proposer = proposer;
+    }
+
+    /// Every 500 ms, as in etcd, which also proposes it when there is nothing to end yet.
+    void check() {
+        long now = time.unixNanos();
+        if (status.get().role() == Role.LEADER && machine.haveLegacyKeysEnded(now)) {
+            proposer.legacy(id -> V2Store.sync(id, now));
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package dev.cetera.peer.rafthttp;
+
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.spi.RaftReceiver;
+import dev.cetera.peer.client.Dialer;
+import dev.cetera.peer.client.PeerUrl;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/// What all channels of one transport share. Immutable.
+///
+/// @param log   etcd's `rafthttp`
+/// @param files runs what reads or writes files, a thread for each
+record PeerContext(
+        RaftReceiver inbound,
+        PeerOptions options,
+        TransportMetrics meters,
+        TimeSource time,
+        MergeLogger log,
+        Dialer dialer,
+        MessageReceiver incoming,
+        Executor files) {
+    RequestFactory requests() {
+        return new RequestFactory(inbound.memberId(), inbound.clusterId(), peerUrls());
+    }
+
+    /// By which whoever doesn't know this member yet answers it: those that the cluster has, once it is known to
+    /// be in one. The flag counts at the first start, and is often left out later.
+    private List<String> peerUrls() {
+        var member = inbound.membership().member(inbound.memberId());
+        var urls = member == null ? null : PeerUrl.parseAll(member.peerUrls());
+        return urls == null
+                ? options.advertised()
+                : urls.stream().map(PeerUrl::toString).toList();
+    }
+}

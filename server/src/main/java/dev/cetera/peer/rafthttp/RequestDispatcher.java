@@ -1,0 +1,148 @@
+package dev.cetera.peer.rafthttp;
+
+import dev.cetera.logs.LogLevel;
+import dev.cetera.peer.rafthttp.HandlerContext.Check;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+
+/// Decides what becomes of a request, by its head. The order of the checks is etcd's, as the first one that
+/// fails is what the other side is told. Confined to the connection's event loop.
+final class RequestDispatcher {
+    private final HandlerContext context;
+    private final Responder responder;
+
+    RequestDispatcher(HandlerContext context, Responder responder) {
+        this.context = context;
+        this.responder = responder;
+    }
+
+    Exchange begin(HttpRequest request, String path) {
+        var around = context.around();
+        if (around == null) {
+            return responder.refuse(503, "the member is not serving");
+        }
+        return switch (path) {
+            case RequestFactory.PROBING_PATH -> probing(around);
+            case RequestFactory.POST_PATH, RequestFactory.SNAPSHOT_PATH -> post(request, path, around);
+            default -> stream(request, path, around);
+        };
+    }
+
+    private Exchange probing(PeerContext around) {
+        long nanos = around.time().unixNanos();
+        var now = Instant.ofEpochSecond(nanos / 1_000_000_000, nanos % 1_000_000_000);
+        return responder.json("{\"OK\":true,\"Now\":\"" + DateTimeFormatter.ISO_INSTANT.format(now) + "\"}\n");
+    }
+
+    private Exchange post(HttpRequest request, String path, PeerContext around) {
+        if (!request.method().equals(HttpMethod.POST)) {
+            return responder.refuse(405, "Method Not Allowed", "POST");
+        }
+        responder.sayCluster(around.inbound().clusterId());
+        switch (context.check(request.headers(), around)) {
+            case Check.Garbage _ -> {
+                return hangUp();
+            }
+            case Check.Refused(String why) -> {
+                return responder.refuse(412, why);
+            }
+            case Check.Passed _ -> context.addRemote(request.headers());
+        }
+        responder.invite();
+        return path.equals(RequestFactory.POST_PATH)
+                ? new MessageExchange(context, around, responder, request)
+                : new SnapshotExchange(context, around, responder);
+    }
+
+    private Exchange stream(HttpRequest request, String path, PeerContext around) {
+        if (!request.method().equals(HttpMethod.GET)) {
+            return responder.refuse(405, "Method Not Allowed", "GET");
+        }
+        responder.sayVersion();
+        responder.sayCluster(around.inbound().clusterId());
+        switch (context.check(request.headers(), around)) {
+            case Check.Garbage _ -> {
+                return hangUp();
+            }
+            case Check.Refused(String why) -> {
+                return responder.refuse(412, why);
+            }
+            case Check.Passed _ -> {}
+        }
+        int last = path.lastIndexOf('/');
+        StreamType kind;
+        switch (path.substring(0, last)) {
+            case "/raft/stream/message" -> kind = StreamType.MESSAGE;
+            case "/raft/stream/msgapp" -> kind = StreamType.APPEND;
+            default -> {
+                return responder.refuse(404, "invalid path");
+            }
+        }
+        return attach(request, kind, path.substring(last + 1), around);
+    }
+
+    private Exchange attach(HttpRequest request, StreamType kind, String name, PeerContext around) {
+        var from = HandlerContext.id(name);
+        if (from == null) {
+            around.log().merged(LogLevel.ERROR, "failed to parse from " + name + " into ID");
+            return responder.refuse(404, "invalid from");
+        }
+        var shown = Long.toHexString(from);
+        if (around.inbound().membership().isRemoved(from)) {
+            around.log().merged("rejected the stream from peer " + shown + " since it was removed");
+            return responder.refuse(410, "removed member");
+        }
+        var peer = context.peer(from);
+        if (peer == null) {
+            context.addRemote(from, request.headers());
+            around.log()
+                    .merged(
+                            LogLevel.ERROR,
+                            "failed to find member " + shown + " in cluster "
+                                    + Long.toHexString(around.inbound().clusterId()));
+            return responder.refuse(404, "error sender not found");
+        }
+        var wanted = Long.toHexString(around.inbound().memberId());
+        var to = request.headers().get(RequestFactory.RAFT_TO, "");
+        if (!to.equals(wanted)) {
+            around.log()
+                    .merged(
+                            LogLevel.ERROR,
+                            "streaming request ignored (ID mismatch got " + to + " want " + wanted + ")");
+            return responder.refuse(412, "to field mismatch");
+        }
+        responder.streamHead();
+        var attachment = new Attachment(responder, peer, kind, around);
+        responder.ctx().flush(); // whoever sees the answer can rely on the stream
+        return attachment;
+    }
+
+    /// As a Go member does, whose handler dies of such a header.
+    private Exchange hangUp() {
+        var _ = responder.ctx().close();
+        return (_, _) -> {};
+    }
+
+    /// A stream that is being served: the other side only listens.
+    private static final class Attachment implements Exchange {
+        private final OutgoingStream stream;
+
+        Attachment(Responder responder, Peer peer, StreamType kind, PeerContext around) {
+            var options = around.options();
+            stream = new OutgoingStream(
+                    responder.ctx().channel(), kind, options.queuedBytes(), options.silenceNanos() / 3);
+            peer.attach(kind, stream);
+        }
+
+        @Override
+        public void content(ByteBuf bytes, End end) {}
+
+        @Override
+        public void writabilityChanged() {
+            stream.drain();
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.cetera.rpc;
+
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.io.InputStream;
+
+/// Messages as they arrive: the services parse them themselves, because only then can an oversized or
+/// malformed one be refused in etcd's words.
+public final class RequestParser {
+    /// Hands the bytes through; they are read before the call that brought them returns.
+    public static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(InputStream value) {
+            return value;
+        }
+
+        @Override
+        public InputStream parse(InputStream stream) {
+            return stream;
+        }
+    };
+
+    private RequestParser() {}
+
+    /// Reads one message and parses it.
+    ///
+    /// @param limit largest size in bytes
+    public static <T extends Message> T parse(InputStream in, Parser<T> parser, int limit) throws StatusException {
+        return parse(read(in, limit), parser);
+    }
+
+    /// Parses one message. Its byte fields share the array and are not copied again. What is unknown in it is
+    /// dropped, as by etcd: it must not get into the log, where a known field of another type, which is unknown to
+    /// protobuf for Java, makes an entry that no member can read.
+    ///
+    /// @param bytes not changed afterwards
+    public static <T extends Message> T parse(byte[] bytes, Parser<T> parser) throws StatusException {
+        try {
+            var coded = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+            coded.enableAliasing(true);
+            var message =
+                    DiscardUnknownFieldsParser.wrap(parser).parseFrom(coded, ExtensionRegistryLite.getEmptyRegistry());
+            coded.checkLastTagWas(0);
+            return message;
+        } catch (InvalidProtocolBufferException malformed) {
+            throw malformed(malformed).asException();
+        }
+    }
+
+    /// Of bytes that are no message.
+    public static Status malformed(Throwable why) {
+        return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + why.getMessage());
+    }
+
+    /// All bytes of a message.
+    ///
+    /// @param limit largest size
+    public static byte[] read(InputStream in, int limit) throws StatusException {
+        try {
+            int size = in.available(); // gRPC has all of it, and none is compressed
+            if (size > limit) {
+                return tooLarge(size, limit);
+            }
+            return in instanceof ByteArrayMessage whole ? whole.all() : in.readNBytes(size);
+        } catch (IOException broken) {
+            throw Status.INTERNAL
+                    .withDescription("grpc: " + broken.getMessage())
+                    .asException();
+        }
+    }
+
+    private static byte[] tooLarge(int size, int limit) throws StatusException {
+        throw Status.RESOURCE_EXHAUSTED
+                .withDescription("grpc: received message larger than max (" + size + " vs. " + limit + ")")
+                .asException();
+    }
+}

@@ -1,0 +1,89 @@
+package dev.cetera.rpc.call;
+
+import dev.cetera.rpc.ChunkedResponseSink;
+import io.grpc.Drainable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+
+/// An answer that is there as a whole and longer than gRPC should hold, given out piece by piece while the client
+/// takes it. Asked for one piece after the other, by whichever thread.
+final class BufferedResponse implements ChunkedResponseSink.Source {
+    private static final int PIECE_BYTES = 64 * 1024;
+
+    private final Queue<byte[]> pieces;
+    private final Runnable whenGone;
+    private final Runnable whenSent;
+
+    /// @param message  as its marshaller writes it
+    /// @param whenGone told when nothing of it is held any more
+    /// @param whenSent closes the call
+    BufferedResponse(InputStream message, int size, Runnable whenGone, Runnable whenSent) {
+        var cut = new ChunkingStream(size);
+        try {
+            int _ = ((Drainable) message).drainTo(cut);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("memory can't be written", impossible);
+        }
+        this.pieces = cut.pieces;
+        this.whenGone = whenGone;
+        this.whenSent = whenSent;
+    }
+
+    @Override
+    public void next(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+        var piece = pieces.remove();
+        chunkConsumer.piece(piece, piece.length, pieces.isEmpty());
+    }
+
+    @Override
+    public void sent() {
+        whenGone.run();
+        whenSent.run();
+    }
+
+    @Override
+    public void dropped() {
+        pieces.clear();
+        whenGone.run();
+    }
+
+    /// Fills arrays of one size, and a last one with what remains. Confined to the constructor.
+    private static final class ChunkingStream extends OutputStream {
+        final Queue<byte[]> pieces = new ArrayDeque<>();
+        private long left;
+        private byte[] piece = {};
+        private int filled;
+
+        ChunkingStream(long size) {
+            left = size;
+        }
+
+        @Override
+        public void write(int one) {
+            write(new byte[] {(byte) one}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] from, int offset, int length) {
+            int at = offset;
+            int rest = length;
+            while (rest > 0) {
+                if (filled == piece.length) {
+                    piece = new byte[(int) Math.min(PIECE_BYTES, left)];
+                    pieces.add(piece);
+                    left -= piece.length;
+                    filled = 0;
+                }
+                int part = Math.min(rest, piece.length - filled);
+                System.arraycopy(from, at, piece, filled, part);
+                filled += part;
+                at += part;
+                rest -= part;
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package dev.cetera.rpc.call;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.cetera.api.Refusal;
+import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.RequestParser;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.InputStream;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/// A call with one request. It begins when its connection has taken enough of the answers before, and what gRPC
+/// holds of its own answer holds up those behind it. Confined to the call's event loop, but for [#refused] and
+/// [#unsent].
+///
+/// @param <Q> the request
+/// @param <A> a message of the answer
+public abstract class SingleRequestListener<Q extends Message, A> extends ServerCall.Listener<InputStream>
+        implements ChunkedResponseSink.ScheduledCall {
+    /// Of the buffer in which gRPC holds a message, however small that is.
+    public static final int LEAST_BYTES = 4 * 1024;
+
+    public final ServerCall<InputStream, A> call;
+    final @Nullable ChunkedResponseSink outlet;
+    private final Parser<Q> parser;
+    private final int limit;
+    private final AtomicInteger unsent = new AtomicInteger();
+    /// As it came, until the call begins: a client may let it wait for ever, and a message can take many times its
+    /// bytes when it is parsed.
+    private byte @Nullable [] request;
+    /// Nothing of the listener answers any more: it has refused, or the call is to begin.
+    private boolean settled;
+
+    /// @param limit largest request in bytes
+    public SingleRequestListener(ServerCall<InputStream, A> call, Parser<Q> parser, int limit) {
+        this.call = call;
+        this.outlet = ChunkedResponseSink.of(call);
+        this.parser = parser;
+        this.limit = limit;
+    }
+
+    /// Begins with what is asked for; it never blocks.
+    public abstract void begin(Q parsed);
+
+    @Override
+    public void onMessage(InputStream message) {
+        if (settled) {
+            return;
+        }
+        if (request != null) {
+            refuse(Status.INTERNAL.withDescription("Too many requests"));
+            return;
+        }
+        try {
+            request = RequestParser.read(message, limit);
+        } catch (StatusException unreadable) {
+            refuse(unreadable.getStatus());
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (settled) {
+            return;
+        }
+        if (request == null) {
+            refuse(Status.INTERNAL.withDescription("Half-closed without a request"));
+            return;
+        }
+        settled = true;
+        if (outlet == null) {
+            begin();
+        } else {
+            outlet.whenRoom(this);
+        }
+    }
+
+    @Override
+    public long bytes() {
+        var complete = request;
+        return complete == null ? 0 : complete.length;
+    }
+
+    @Override
+    public void begin() {
+        var complete = request;
+        request = null; // not needed while the answer is under way
+        if (complete == null || call.isCancelled()) {
+            return;
+        }
+        Q parsed;
+        try {
+            parsed = RequestParser.parse(complete, parser);
+        } catch (StatusException malformed) {
+            refuse(malformed.getStatus());
+            return;
+        }
+        begin(parsed);
+    }
+
+    @Override
+    public void refuse() {
+        request = null;
+        refused(Refusal.TOO_MANY_REQUESTS);
+    }
+
+    public final void refuse(Status status) {
+        settled = true;
+        call.close(status, new Metadata());
+    }
+
+    public void refused(Refusal why) {
+        if (!call.isCancelled()) {
+            call.close(why.status(), new Metadata());
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        unsent(0);
+    }
+
+    @Override
+    public void onCancel() {
+        unsent(0);
+    }
+
+    /// So many bytes of the answer are with gRPC from now on. Said before it gets them, so that they are counted
+    /// when it tells of the end.
+    public final void unsent(int bytes) {
+        int before = unsent.getAndSet(bytes);
+        if (outlet != null && before != bytes) {
+            outlet.unsent(bytes - before);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package dev.cetera.rpc.call;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import dev.cetera.node.StreamedRange;
+import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.DirectConnection;
+import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.schema.KeyValue;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.io.InputStream;
+import java.util.List;
+
+/// Serves a method that takes one message and answers one. Shared.
+///
+/// @param <Q> the request
+/// @param <A> the answer, as the method's marshaller writes it
+public final class UnaryHandler<Q extends Message, A> implements ServerCallHandler<InputStream, A> {
+    /// What a method does for a caller: it never blocks, and answers once, from any thread.
+    @FunctionalInterface
+    public interface Operation<Q, A> {
+        /// Begins with it.
+        ///
+        /// @param node as the caller may use it
+        void start(Node node, Q request, Callback<A> callback);
+    }
+
+    private final Parser<Q> parser;
+    private final int limit;
+    private final Node node;
+    private final Operation<Q, A> operation;
+
+    public UnaryHandler(Parser<Q> parser, int limit, Node node, Operation<Q, A> operation) {
+        this.parser = parser;
+        this.limit = limit;
+        this.node = node;
+        this.operation = operation;
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, A> call, Metadata headers) {
+        call.request(2); // one more than there may be, so that a second one shows
+        return new Exchange(call);
+    }
+
+    /// One call. The answer comes once, from anywhere.
+    private final class Exchange extends SingleRequestListener<Q, A> implements Callback<A> {
+        private final int stream;
+
+        Exchange(ServerCall<InputStream, A> call) {
+            super(call, parser, limit);
+            this.stream = ChunkedResponseSink.stream(call);
+        }
+
+        @Override
+        public void begin(Q parsed) {
+            operation.start(node.as(CallerContext.of(call)), parsed, LoggingCallback.of(call, parsed, this));
+        }
+
+        /// What gRPC takes for an answer. Its size is found out once, and needed to write it in any case.
+        private static int size(Object answer) {
+            int size =
+                    answer instanceof RangeEncoder reply ? (int) reply.size() : ((Message) answer).getSerializedSize();
+            return Math.max(LEAST_BYTES, size);
+        }
+
+        /// Whether gRPC leaves an answer to the outlet; [dev.cetera.rpc.service.Services] says of which methods.
+        private boolean isTooLong(Object answer, int size) {
+            return (answer instanceof TxnResponse || answer instanceof DeleteRangeResponse)
+                    && size > Math.max(LEAST_BYTES, node.room().freeBytes());
+        }
+
+        @Override
+        public void done(A value) {
+            var rest = value instanceof RangeEncoder reply ? reply.rest() : null;
+            if (rest != null) {
+                sendLong((RangeEncoder) value, rest);
+                return;
+            }
+            if (call.isCancelled()) {
+                return;
+            }
+            if (outlet == null) {
+                send(value);
+                return;
+            }
+            int size = size(value);
+            if (isTooLong(value, size) && outlet instanceof DirectConnection && stream != 0) {
+                sendHeld(value, size, outlet);
+                return;
+            }
+            unsent(size);
+            if (size == LEAST_BYTES) {
+                outlet.together(() -> send(value));
+            } else {
+                send(value); // what takes long to write is not for an event loop
+            }
+        }
+
+        private void send(A value) {
+            if (!call.isCancelled()) {
+                call.sendHeaders(new Metadata());
+                call.sendMessage(value);
+                call.close(Status.OK, new Metadata());
+            }
+            if (call.isCancelled()) {
+                unsent(0); // the end may have been told before there was an answer
+            }
+        }
+
+        /// What a transaction or a deletion has read, for as long as the client takes.
+        private void sendHeld(A value, int size, ChunkedResponseSink to) {
+            var budget = node.room();
+            if (!budget.tryTake(size)) {
+                refused(Refusal.ANSWER_TOO_LARGE);
+                return;
+            }
+            call.sendHeaders(new Metadata());
+            var message = call.getMethodDescriptor().streamResponse(value);
+            to.send(
+                    stream,
+                    size,
+                    new BufferedResponse(
+                            message, size, () -> budget.giveBack(size), () -> call.close(Status.OK, new Metadata())));
+        }
+
+        private void sendLong(RangeEncoder reply, StreamedRange rest) {
+            long size = reply.size();
+            if (call.isCancelled()) {
+                rest.close();
+            } else if (size > Integer.MAX_VALUE) {
+                rest.close();
+                call.close(tooLarge(size), new Metadata());
+            } else if (outlet == null || stream == 0) {
+                sendWhole(reply, rest);
+            } else {
+                call.sendHeaders(new Metadata());
+                outlet.send(
+                        stream,
+                        (int) size,
+                        new StreamedRangeEncoder(reply, rest, () -> call.close(Status.OK, new Metadata())));
+            }
+        }
+
+        /// To somebody within the member, who has it in memory in any case.
+        @SuppressWarnings("unchecked") // the response is a RangeEncoder, or this would not be reached
+        private void sendWhole(RangeEncoder reply, StreamedRange rest) {
+            rest.all(new Callback<>() {
+                @Override
+                public void done(List<KeyValue> kvs) {
+                    Exchange.this.done((A) reply.with(kvs));
+                }
+
+                @Override
+                public void refused(Refusal why) {
+                    Exchange.this.refused(why);
+                }
+            });
+        }
+
+        private static Status tooLarge(long size) {
+            return Status.RESOURCE_EXHAUSTED.withDescription(
+                    "grpc: trying to send message larger than max (" + size + " vs. " + Integer.MAX_VALUE + ")");
+        }
+    }
+}

@@ -1,0 +1,243 @@
+package dev.cetera.rpc.concurrency;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.api.mvccpb.Event.EventType;
+import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Watch;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/// One who wants a lock or an office: enters its key, and waits until all that were created before it are
+/// gone, one after the other, watching only the one right before. Whoever gives up takes its key away.
+///
+/// A client that has given up may ask again with the same lease, here or at another member, and the same key then
+/// stands for the new call. So each call writes the key, takes it away only when nobody has written it since, and has
+/// what it wants only when it was the last to write it.
+///
+/// Guarded by itself: the client may go at any moment. Steps of its own follow each other.
+final class QueueWaiter {
+    /// What becomes of the value of a key of the same lease that is there already. It stands for this candidate.
+    enum Existing {
+        KEEP,
+        REPLACE
+    }
+
+    /// Who wants what.
+    ///
+    /// @param lease     that its key is attached to
+    /// @param ownsLease whether the client has brought the lease: then it may have asked before, and may ask again
+    /// @param lost      what to say when the key has gone while it waited
+    record AcquireRequest(
+            ByteString name, long lease, boolean ownsLease, ByteString value, Existing existing, String lost) {
+        ByteString key() {
+            return QueueKeys.of(name, lease);
+        }
+    }
+
+    /// It has what it wants.
+    ///
+    /// @param revision at which its key was created
+    /// @param entered  when it entered
+    /// @param checked  when it was seen that nobody is before it
+    record Acquired(ByteString key, long revision, ResponseHeader entered, ResponseHeader checked) {}
+
+    private final InProcessClient calls;
+    private final AcquireRequest acquireRequest;
+    private final Outcome<Acquired> outcome;
+
+    // ---- one step after the other ----
+    /// At which the key was created: its place in the line.
+    private long revision;
+    /// Of the moment in which this call wrote the key.
+    private ResponseHeader entered = ResponseHeader.getDefaultInstance();
+
+    @GuardedBy("this")
+    private @Nullable Watch waiting;
+
+    @GuardedBy("this")
+    private boolean cancelled;
+
+    QueueWaiter(InProcessClient calls, AcquireRequest acquireRequest, Outcome<Acquired> outcome) {
+        this.calls = calls;
+        this.acquireRequest = acquireRequest;
+        this.outcome = outcome;
+    }
+
+    void begin() {
+        var key = acquireRequest.key();
+        var owner = QueueKeys.op(QueueKeys.first(acquireRequest.name()));
+        var put = QueueKeys.put(key, acquireRequest.value(), acquireRequest.lease());
+        var request = TxnRequest.newBuilder()
+                .addCompare(QueueKeys.createdAt(key, 0))
+                .addSuccess(put)
+                .addSuccess(owner)
+                .addFailure(QueueKeys.op(QueueKeys.key(key)))
+                .addFailure(owner)
+                .addFailure(acquireRequest.existing() == Existing.REPLACE ? put : QueueKeys.putAsItIs(key))
+                .build();
+        calls.txn(request, new Outcome<>(this::entered, outcome.failed()));
+    }
+
+    /// The client has gone.
+    void cancel() {
+        Watch stopped;
+        synchronized (this) {
+            cancelled = true;
+            stopped = waiting;
+            waiting = null;
+        }
+        if (stopped != null) {
+            stopped.stop();
+            leave();
+        }
+    }
+
+    private synchronized boolean isCancelled() {
+        return cancelled;
+    }
+
+    /// A client that has gone may have been told by another call with its lease that it has what it wants. So what is
+    /// held is not taken away, unless the client can't come back to it, or nobody was told of a key that is new.
+    private void entered(TxnResponse done) {
+        entered = done.getHeader();
+        revision = done.getSucceeded()
+                ? entered.getRevision()
+                : done.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+        var owner = done.getResponses(1).getResponseRange();
+        boolean has = owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
+        boolean mayBeAnothers = has && acquireRequest.ownsLease() && !done.getSucceeded();
+        if (isCancelled() && !mayBeAnothers) {
+            leave();
+        } else if (has) {
+            won(entered);
+        } else {
+            look();
+        }
+    }
+
+    private void won(ResponseHeader checked) {
+        outcome.done().accept(new Acquired(acquireRequest.key(), revision, entered, checked));
+    }
+
+    /// Looks in one moment who is right before it and whether its own key is still there.
+    private void look() {
+        var request = TxnRequest.newBuilder()
+                .addSuccess(QueueKeys.op(QueueKeys.lastBefore(acquireRequest.name(), revision)))
+                .addSuccess(QueueKeys.op(QueueKeys.key(acquireRequest.key())))
+                .build();
+        calls.txn(request, new Outcome<>(this::looked, this::fail));
+    }
+
+    private void looked(TxnResponse seen) {
+        if (isCancelled()) {
+            leave();
+            return;
+        }
+        var before = seen.getResponses(0).getResponseRange();
+        var own = seen.getResponses(1).getResponseRange();
+        if (own.getKvsCount() == 0 || own.getKvs(0).getCreateRevision() != revision) {
+            lost();
+        } else if (before.getKvsCount() > 0) {
+            await(before.getKvs(0).getKey(), seen.getHeader().getRevision());
+        } else if (own.getKvs(0).getModRevision() == entered.getRevision()) {
+            won(seen.getHeader());
+        } else {
+            claim();
+        }
+    }
+
+    /// Writes the key that another call was the last to write: that one may be about to take it away.
+    private void claim() {
+        var key = acquireRequest.key();
+        var request = TxnRequest.newBuilder()
+                .addCompare(QueueKeys.createdAt(key, revision))
+                .addSuccess(QueueKeys.putAsItIs(key))
+                .build();
+        calls.txn(
+                request,
+                new Outcome<>(
+                        done -> {
+                            if (done.getSucceeded()) {
+                                won(done.getHeader());
+                            } else {
+                                lost();
+                            }
+                        },
+                        this::fail));
+    }
+
+    private void await(ByteString key, long from) {
+        var what = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(from);
+        var begun = calls.watch(what, this::watched, this::watchEnded);
+        boolean late;
+        synchronized (this) {
+            late = cancelled;
+            waiting = late ? null : begun;
+        }
+        if (late) {
+            begun.stop();
+            leave();
+        } else {
+            begun.next();
+        }
+    }
+
+    private void watched(WatchResponse response) {
+        boolean gone = response.getEventsList().stream().anyMatch(event -> event.getType() == EventType.DELETE);
+        Watch on;
+        synchronized (this) {
+            on = waiting;
+            if (gone) {
+                waiting = null;
+            }
+        }
+        if (on == null) {
+            return; // the client has gone
+        }
+        if (gone) {
+            on.stop();
+            look();
+        } else {
+            on.next();
+        }
+    }
+
+    private void watchEnded(Status why) {
+        synchronized (this) {
+            waiting = null;
+            if (cancelled) {
+                return;
+            }
+        }
+        fail(why);
+    }
+
+    private void lost() {
+        outcome.failed().accept(Status.UNKNOWN.withDescription(acquireRequest.lost()));
+    }
+
+    /// The client is told when its key is gone, so that another try doesn't find it.
+    private void fail(Status why) {
+        leave(() -> outcome.failed().accept(why));
+    }
+
+    private void leave() {
+        leave(() -> {});
+    }
+
+    /// Takes the key away, if no other call has written it since. Should that fail, it goes with its lease.
+    private void leave(Runnable then) {
+        var key = acquireRequest.key();
+        var request = TxnRequest.newBuilder()
+                .addCompare(QueueKeys.changedAt(key, entered.getRevision()))
+                .addSuccess(QueueKeys.delete(key))
+                .build();
+        calls.txn(request, new Outcome<>(_ -> then.run(), _ -> then.run()));
+    }
+}

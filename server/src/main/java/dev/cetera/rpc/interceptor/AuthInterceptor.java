@@ -1,0 +1,160 @@
+package dev.cetera.rpc.interceptor;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.api.Refusal;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Caller;
+import dev.cetera.node.Node;
+import dev.cetera.rpc.ChunkedResponseSink;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Stands before every method and finds out who calls it; whether the caller may is the node's to say. A call
+/// without a token costs two look-ups among its headers while access control is off. Shared.
+public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
+    private final ServerCallHandler<Q, A> next;
+    private final Node node;
+    private final AuthPolicy authPolicy;
+    private final CertificateAuth certificates;
+
+    private AuthInterceptor(
+            ServerCallHandler<Q, A> next, Node node, AuthPolicy authPolicy, CertificateAuth certificates) {
+        this.next = next;
+        this.node = node;
+        this.authPolicy = authPolicy;
+        this.certificates = certificates;
+    }
+
+    /// The same service with the gate before every method.
+    public static ServerServiceDefinition service(
+            ServerServiceDefinition plain, Node node, CertificateAuth certificates) {
+        var guarded = ServerServiceDefinition.builder(plain.getServiceDescriptor());
+        for (var method : plain.getMethods()) {
+            guarded.addMethod(method(method, node, certificates));
+        }
+        return guarded.build();
+    }
+
+    private static <Q, A> ServerMethodDefinition<Q, A> method(
+            ServerMethodDefinition<Q, A> plain, Node node, CertificateAuth certificates) {
+        var authPolicy = AuthPolicy.of(plain.getMethodDescriptor());
+        var next = plain.getServerCallHandler();
+        return authPolicy == AuthPolicy.NEVER
+                ? plain
+                : plain.withServerCallHandler(new AuthInterceptor<>(next, node, authPolicy, certificates));
+    }
+
+    @Override
+    public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
+        if (authPolicy.onlyWhenOn() && !node.asksWho()) {
+            return next.startCall(call, headers);
+        }
+        var callCredential = CallCredential.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
+        if (authPolicy == AuthPolicy.LATER) {
+            return next.startCall(CallerContext.proving(call, callCredential), headers);
+        }
+        var token = callCredential.token();
+        if (token != null) {
+            var known = new AuthenticatingListener(call, headers);
+            node.identify(token, known);
+            return known.listener();
+        }
+        var name = callCredential.name();
+        return next.startCall(name == null ? call : CallerContext.with(call, new Caller.User(name)), headers);
+    }
+
+    /// A call whose token is being looked at, which mostly is over at once. What the client does meanwhile is
+    /// kept for whoever serves the call. Guarded by itself.
+    private final class AuthenticatingListener extends ServerCall.Listener<Q> implements Callback<Caller> {
+        private final ServerCall<Q, A> call;
+        private final Metadata headers;
+        private final int stream;
+
+        @GuardedBy("this")
+        private final List<Runnable> meanwhile = new ArrayList<>();
+
+        @GuardedBy("this")
+        private ServerCall.@Nullable Listener<Q> served;
+
+        AuthenticatingListener(ServerCall<Q, A> call, Metadata headers) {
+            this.call = call;
+            this.headers = headers;
+            this.stream = ChunkedResponseSink.stream(call);
+        }
+
+        /// Who listens from now on.
+        synchronized ServerCall.Listener<Q> listener() {
+            return served != null ? served : this;
+        }
+
+        /// Under the lock, for which [#onMessage] waits: a service asks for its first message before it is there to
+        /// listen, and the bytes of a message are gone when that returns.
+        @Override
+        public synchronized void done(Caller caller) {
+            serve(next.startCall(CallerContext.with(call, caller, stream), headers));
+        }
+
+        @Override
+        public void refused(Refusal why) {
+            if (authPolicy == AuthPolicy.LENIENTLY) {
+                done(new Caller.Unknown());
+                return;
+            }
+            if (!call.isCancelled()) {
+                call.close((authPolicy == AuthPolicy.RAW ? why.raw() : why).status(), new Metadata());
+            }
+            serve(new ServerCall.Listener<>() {});
+        }
+
+        private synchronized void serve(ServerCall.Listener<Q> listener) {
+            served = listener;
+            meanwhile.forEach(Runnable::run);
+            meanwhile.clear();
+        }
+
+        private synchronized void then(ListenerEvent<Q> event) {
+            var listener = served;
+            if (listener != null) {
+                event.on(listener);
+            } else {
+                meanwhile.add(() -> event.on(listener()));
+            }
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            then(listener -> listener.onMessage(message));
+        }
+
+        @Override
+        public void onHalfClose() {
+            then(ServerCall.Listener::onHalfClose);
+        }
+
+        @Override
+        public void onCancel() {
+            then(ServerCall.Listener::onCancel);
+        }
+
+        @Override
+        public void onComplete() {
+            then(ServerCall.Listener::onComplete);
+        }
+
+        @Override
+        public void onReady() {
+            then(ServerCall.Listener::onReady);
+        }
+    }
+
+    @FunctionalInterface
+    private interface ListenerEvent<Q> {
+        void on(ServerCall.Listener<Q> listener);
+    }
+}

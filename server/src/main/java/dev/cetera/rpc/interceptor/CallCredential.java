@@ -1,0 +1,61 @@
+package dev.cetera.rpc.interceptor;
+
+import dev.cetera.logs.Log;
+import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.tls.CommonName;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/// What a call brings to show whose it is: a token, else the common name of the client's certificate, else
+/// nothing. Immutable.
+///
+/// @param token null for none
+/// @param name  null for none
+public record CallCredential(
+        @Nullable String token, @Nullable String name) {
+    static final CallCredential NOTHING = new CallCredential(null, null);
+
+    private static final Log LOG = Log.of("auth");
+
+    static CallCredential of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificates) {
+        var token = first(headers, MetadataKeys.TOKEN);
+        if (token == null) {
+            token = first(headers, MetadataKeys.AUTHORIZATION);
+        }
+        if (token != null) {
+            return new CallCredential(token, null);
+        }
+        if (certificates == CertificateAuth.IGNORE) {
+            return NOTHING;
+        }
+        var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+        var name = session == null ? null : commonName(session);
+        if (name != null && headers.containsKey(MetadataKeys.GATEWAY)) {
+            LOG.warning("ignoring common name in gRPC-gateway proxy request " + name);
+            name = null;
+        }
+        return name == null ? NOTHING : new CallCredential(null, name);
+    }
+
+    private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
+        var all = headers.getAll(key);
+        return all == null ? null : all.iterator().next();
+    }
+
+    /// Of the client's own certificate, whatever authorities stand above it; null when it has none.
+    private static @Nullable String commonName(SSLSession session) {
+        try {
+            var name = session.getPeerCertificates()[0] instanceof X509Certificate certificate
+                    ? CommonName.of(certificate)
+                    : "";
+            return name.isEmpty() ? null : name;
+        } catch (SSLPeerUnverifiedException _) {
+            return null; // it has shown none
+        }
+    }
+}

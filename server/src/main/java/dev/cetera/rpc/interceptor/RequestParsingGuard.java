@@ -1,0 +1,78 @@
+package dev.cetera.rpc.interceptor;
+
+import dev.cetera.rpc.RequestParser;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+
+/// Stands before services of generated code, so that they read requests as all others do: what is too large or
+/// no message at all is refused in etcd's words. By itself gRPC takes it for a mistake of the service, and logs a
+/// trace of thirty lines each time. Shared.
+public final class RequestParsingGuard implements ServerInterceptor {
+    private final int limit;
+
+    private RequestParsingGuard(int limit) {
+        this.limit = limit;
+    }
+
+    /// @param limit largest request in bytes
+    public static ServerServiceDefinition service(ServerServiceDefinition generated, int limit) {
+        return ServerInterceptors.intercept(
+                ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(limit));
+    }
+
+    /// The requests are streams, since the service is one of streams.
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        return new ParsingListener<>(next.startCall(call, headers), call);
+    }
+
+    /// Confined to the call's event loop.
+    private final class ParsingListener<Q> extends SimpleForwardingServerCallListener<Q> {
+        private final ServerCall<Q, ?> call;
+        private boolean refused;
+
+        ParsingListener(ServerCall.Listener<Q> listener, ServerCall<Q, ?> call) {
+            super(listener);
+            this.call = call;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public void onMessage(Q message) {
+            if (refused) {
+                return;
+            }
+            try {
+                super.onMessage((Q) new ByteArrayInputStream(RequestParser.read((InputStream) message, limit)));
+            } catch (StatusException tooLarge) {
+                refuse(tooLarge.getStatus());
+            } catch (StatusRuntimeException unreadable) {
+                var why = unreadable.getCause();
+                refuse(RequestParser.malformed(why == null ? unreadable : why));
+            }
+        }
+
+        private void refuse(Status why) {
+            refused = true;
+            call.close(why, new Metadata());
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (!refused) {
+                super.onHalfClose();
+            }
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package dev.cetera.rpc.service;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// The rule that one branch of a transaction puts a key at most once and does not also delete it, nested
+/// transactions included. The two branches of one nested transaction exclude each other, so they may put the
+/// same key. Deletions may overlap.
+///
+/// ```
+/// put a, put a                     refused
+/// put b, delete [a, c)             refused
+/// txn{ then: put a / else: put a } fine
+/// put a, txn{ then: put a }        refused
+/// put b, delete [a, \0)            fine, unless the put keeps value or lease
+/// ```
+/// The end of a deletion counts literally, as in etcd: `\0`, which means "everything from the key on", covers
+/// nothing here. But a put that keeps what the key has needs the key, and Go members end where it is gone.
+/// Confined to one check.
+final class TxnKeyValidator {
+    /// Of arrays, because they are compared many bytes at a time: clients may choose long keys that are much alike,
+    /// and each is looked at again at every depth.
+    private static final Comparator<byte[]> ORDER = Arrays::compareUnsigned;
+
+    private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
+
+    private static final class Duplicate extends Exception {
+        private static final long serialVersionUID = 1;
+
+        Duplicate() {
+            super(null, null, false, false); // control flow within this class: no trace
+        }
+    }
+
+    /// In order, not by hash: clients choose the keys, and could give all of them the same.
+    private final SortedSet<byte[]> puts = new TreeSet<>(ORDER);
+    /// Begin to end, disjoint: what deletions cover.
+    private final TreeMap<byte[], byte[]> deleted = new TreeMap<>(ORDER);
+    /// The least key from which on everything is deleted, null for none.
+    private byte @Nullable [] deletedFrom;
+    /// The greatest key that is put and keeps its value or lease, null for none.
+    private byte @Nullable [] lastKeeping;
+
+    private TxnKeyValidator() {}
+
+    static boolean areDistinct(TxnRequest request) {
+        try {
+            if (isInteresting(request.getSuccessList())) {
+                branch(request.getSuccessList());
+            }
+            if (isInteresting(request.getFailureList())) {
+                branch(request.getFailureList());
+            }
+            return true;
+        } catch (Duplicate _) {
+            return false;
+        }
+    }
+
+    /// Whether a branch may change a key more than once; most have one put at most.
+    private static boolean isInteresting(List<RequestOp> branch) {
+        int changes = 0;
+        for (var op : branch) {
+            if (op.hasRequestTxn()) {
+                return true;
+            }
+            changes += op.hasRequestRange() ? 0 : 1;
+        }
+        return changes > 1;
+    }
+
+    private static TxnKeyValidator branch(List<RequestOp> ops) throws Duplicate {
+        var keys = new TxnKeyValidator();
+        for (var op : ops) {
+            if (op.hasRequestDeleteRange()) {
+                keys.delete(op.getRequestDeleteRange());
+            }
+        }
+        for (var op : ops) {
+            if (op.hasRequestTxn()) {
+                keys.nest(
+                        branch(op.getRequestTxn().getSuccessList()),
+                        branch(op.getRequestTxn().getFailureList()));
+            }
+        }
+        for (var op : ops) {
+            if (op.hasRequestPut()) {
+                var put = op.getRequestPut();
+                var key = put.getKey().toByteArray();
+                keys.put(key);
+                if (put.getIgnoreValue() || put.getIgnoreLease()) {
+                    keys.keep(key);
+                }
+            }
+        }
+        return keys;
+    }
+
+    private void nest(TxnKeyValidator then, TxnKeyValidator otherwise) throws Duplicate {
+        var eitherOr = new TreeSet<>(then.puts);
+        eitherOr.addAll(otherwise.puts);
+        for (var key : eitherOr) {
+            put(key);
+        }
+        keep(then.lastKeeping);
+        keep(otherwise.lastKeeping);
+        then.deleted.forEach(this::cover);
+        otherwise.deleted.forEach(this::cover);
+        coverFrom(then.deletedFrom);
+        coverFrom(otherwise.deletedFrom);
+    }
+
+    private void put(byte[] key) throws Duplicate {
+        var covering = deleted.floorEntry(key);
+        if ((covering != null && ORDER.compare(key, covering.getValue()) < 0) || !puts.add(key)) {
+            throw new Duplicate();
+        }
+    }
+
+    /// @param key that is put and keeps its value or lease, null for none
+    private void keep(byte @Nullable [] key) throws Duplicate {
+        if (key == null) {
+            return;
+        }
+        if (deletedFrom != null && ORDER.compare(key, deletedFrom) >= 0) {
+            throw new Duplicate();
+        }
+        if (lastKeeping == null || ORDER.compare(key, lastKeeping) > 0) {
+            lastKeeping = key;
+        }
+    }
+
+    /// @param key from which on everything is deleted, null for none
+    private void coverFrom(byte @Nullable [] key) {
+        if (key != null && (deletedFrom == null || ORDER.compare(key, deletedFrom) < 0)) {
+            deletedFrom = key;
+        }
+    }
+
+    private void delete(DeleteRangeRequest request) {
+        var key = request.getKey().toByteArray();
+        var end = request.getRangeEnd();
+        if (end.equals(NO_END)) {
+            coverFrom(key);
+        }
+        cover(key, end.isEmpty() ? Arrays.copyOf(key, key.length + 1) : end.toByteArray());
+    }
+
+    /// Adds `[begin, end)`, merged with what it touches.
+    private void cover(byte[] begin, byte[] end) {
+        if (ORDER.compare(begin, end) >= 0) {
+            return;
+        }
+        var from = begin;
+        var to = end;
+        var before = deleted.floorEntry(from);
+        if (before != null && ORDER.compare(before.getValue(), from) >= 0) {
+            from = before.getKey();
+        }
+        for (var next = deleted.ceilingEntry(from);
+                next != null && ORDER.compare(next.getKey(), to) <= 0;
+                next = deleted.ceilingEntry(from)) {
+            if (ORDER.compare(next.getValue(), to) > 0) {
+                to = next.getValue();
+            }
+            deleted.remove(next.getKey());
+        }
+        deleted.put(from, to);
+    }
+}

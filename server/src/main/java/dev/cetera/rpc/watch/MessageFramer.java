@@ -1,0 +1,87 @@
+package dev.cetera.rpc.watch;
+
+import dev.cetera.rpc.DirectConnection;
+import dev.cetera.watch.Events;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/// Puts messages one behind the other, as they stand on the wire. Large arrays are not copied, so they must never
+/// change. Confined to whoever fills it.
+final class MessageFramer extends OutputStream {
+    private static final int LEAST_BYTES = 512;
+
+    /// Large arrays, and what came before each of them.
+    private List<byte[]> before = List.of();
+
+    private int beforeBytes;
+    private byte[] bytes = {};
+    private int filled;
+    private int messages;
+    /// What is taken next is mostly as long as what was taken last.
+    private int expected = LEAST_BYTES;
+
+    void add(WatchMessage message) throws IOException {
+        int length = message.size();
+        boolean isCopied = length < Events.SHARED_BYTES;
+        makeRoom(DirectConnection.Frames.PREFIX_BYTES + (isCopied ? length : 0));
+        bytes[filled++] = 0;
+        for (int shift = 24; shift >= 0; shift -= 8) {
+            bytes[filled++] = (byte) (length >>> shift);
+        }
+        message.writeTo(this);
+        messages++;
+    }
+
+    /// Of what has been added since the last [#take].
+    int size() {
+        return beforeBytes + filled;
+    }
+
+    /// Gives away what there is, and begins anew.
+    DirectConnection.Frames take() {
+        var taken = new DirectConnection.Frames(before, bytes, filled, messages);
+        expected = Math.max(LEAST_BYTES, filled);
+        before = List.of();
+        beforeBytes = 0;
+        bytes = new byte[0];
+        filled = 0;
+        messages = 0;
+        return taken;
+    }
+
+    private void makeRoom(int more) {
+        int needed = Math.addExact(filled, more);
+        if (bytes.length < needed) {
+            bytes = Arrays.copyOf(bytes, Math.max(needed, Math.max(expected, filled * 2)));
+        }
+    }
+
+    @Override
+    public void write(int one) {
+        write(new byte[] {(byte) one}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] from, int first, int length) {
+        if (length >= Events.SHARED_BYTES && length == from.length) {
+            share(from);
+            return;
+        }
+        makeRoom(length);
+        System.arraycopy(from, first, bytes, filled, length);
+        filled += length;
+    }
+
+    private void share(byte[] large) {
+        if (before.isEmpty()) {
+            before = new ArrayList<>();
+        }
+        before.add(Arrays.copyOf(bytes, filled));
+        before.add(large);
+        beforeBytes = Math.addExact(beforeBytes + filled, large.length);
+        filled = 0;
+    }
+}

@@ -1,0 +1,110 @@
+package dev.cetera.tls;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.logs.Log;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Something read from files, and read again when one of them has changed. A change that can't be used is said
+/// once, and what was read before stays. It is tried again although nothing changes: a key may be there before this
+/// member is allowed to read it, and neither time nor size of the file tell when it is. Guarded by itself.
+final class ReloadingFiles<T> {
+    private static final Log LOG = Log.of("pkg/transport");
+
+    /// Between two attempts at the same change: every connection looks here, and others wait for its thread.
+    static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /// Reads all of them.
+    @FunctionalInterface
+    interface Loader<T> {
+        T read() throws TlsException;
+    }
+
+    /// What tells one content of a file from another without reading it: who replaces a file gives it another
+    /// key, who writes into it another time or size.
+    private record Fingerprint(
+            FileTime modified, long size, @Nullable Object key) {}
+
+    private final List<Path> files;
+    private final Loader<T> loader;
+    private final LongSupplier nanos;
+
+    @GuardedBy("this")
+    private List<@Nullable Fingerprint> seen;
+
+    @GuardedBy("this")
+    private T current;
+
+    /// What was wrong with the files when they were tried last; null when they are in use.
+    @GuardedBy("this")
+    private @Nullable String complaint;
+
+    /// When that was.
+    @GuardedBy("this")
+    private long triedNanos;
+
+    ReloadingFiles(List<String> files, Loader<T> loader, LongSupplier nanos) throws TlsException {
+        this.files = files.stream().map(Path::of).toList();
+        this.loader = loader;
+        this.nanos = nanos;
+        seen = stamps();
+        current = loader.read();
+    }
+
+    /// What the files hold now, or held when they could be read last. Costs a look at each file's attributes.
+    synchronized T now() {
+        var stamps = stamps();
+        if (!stamps.equals(seen)) {
+            seen = stamps;
+            complaint = null;
+            readAgain();
+        } else if (complaint != null && nanos.getAsLong() - triedNanos >= RETRY_NANOS) {
+            readAgain();
+        }
+        return current;
+    }
+
+    @GuardedBy("this")
+    private void readAgain() {
+        try {
+            current = loader.read();
+            complaint = null;
+            LOG.info("read the changed TLS files again (" + names() + ")");
+        } catch (TlsException unusable) {
+            var why = String.valueOf(unusable.getMessage());
+            if (!why.equals(complaint)) {
+                LOG.warning("cannot use the changed TLS files, going on with those read before (" + why + ")");
+            }
+            complaint = why;
+            triedNanos = nanos.getAsLong();
+        }
+    }
+
+    private String names() {
+        return String.join(", ", files.stream().map(Path::toString).toList());
+    }
+
+    private List<@Nullable Fingerprint> stamps() {
+        var stamps = new java.util.ArrayList<@Nullable Fingerprint>();
+        for (var file : files) {
+            stamps.add(stamp(file));
+        }
+        return stamps;
+    }
+
+    private static @Nullable Fingerprint stamp(Path file) {
+        try {
+            var attributes = Files.readAttributes(file, BasicFileAttributes.class);
+            return new Fingerprint(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
+        } catch (IOException absent) {
+            return null; // one that comes back is another one
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package dev.cetera.tls;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Hashtable;
+import java.util.List;
+import javax.naming.Context;
+import javax.naming.NamingException;
+import javax.naming.directory.InitialDirContext;
+
+/// All names that an address leads to, and that lead back to it. Java's own look-up tells one of them, and which
+/// one is chance: a pod, say, has a name of each service before it. It may wait for a few seconds.
+final class ReverseDns {
+    private ReverseDns() {}
+
+    static List<String> of(InetAddress address) {
+        return pointers(address).stream().filter(name -> leadsTo(name, address)).toList();
+    }
+
+    private static boolean leadsTo(String name, InetAddress address) {
+        try {
+            return Arrays.asList(InetAddress.getAllByName(name)).contains(address);
+        } catch (UnknownHostException unknown) {
+            return false;
+        }
+    }
+
+    // JNDI is Java's only door to PTR records; it makes no objects of what a DNS server says.
+    @SuppressWarnings({"BanJNDI", "JdkObsolete"})
+    private static List<String> pointers(InetAddress address) {
+        var settings = new Hashtable<String, String>();
+        settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
+        settings.put(Context.PROVIDER_URL, "dns:");
+        settings.put("com.sun.jndi.dns.timeout.retries", "2");
+        try {
+            var context = new InitialDirContext(settings);
+            try {
+                var records = context.getAttributes(question(address.getAddress()), new String[] {"PTR"})
+                        .get("PTR");
+                var found = new ArrayList<String>();
+                for (int i = 0; records != null && i < records.size(); i++) {
+                    var name = String.valueOf(records.get(i));
+                    found.add(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
+                }
+                return found;
+            } finally {
+                context.close();
+            }
+        } catch (NamingException e) {
+            return List.of(); // nobody knows any
+        }
+    }
+
+    /// `1.0.0.127.in-addr.arpa`; of IPv6 each half of a byte counts.
+    static String question(byte[] address) {
+        boolean v4 = address.length == 4;
+        var name = new StringBuilder();
+        for (int i = address.length - 1; i >= 0; i--) {
+            int part = address[i] & 0xff;
+            if (v4) {
+                name.append(part).append('.');
+            } else {
+                name.append(Character.forDigit(part & 0xf, 16)).append('.');
+                name.append(Character.forDigit(part >> 4, 16)).append('.');
+            }
+        }
+        return name.append(v4 ? "in-addr.arpa" : "ip6.arpa").toString();
+    }
+}

@@ -1,0 +1,122 @@
+package dev.cetera.embed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.config.CommandLine;
+import dev.cetera.config.CommandLine.Outcome;
+import dev.cetera.metrics.Metrics;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
+import io.grpc.stub.StreamObserver;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What a real member tells of its keys, and how often.
+final class DiskMemberTest {
+    @TempDir
+    private Path dir;
+
+    /// Waits until it is done.
+    private static final class Waiting<T> implements Callback<T> {
+        private final CompletableFuture<T> answered = new CompletableFuture<>();
+
+        @Override
+        public void done(T value) {
+            answered.complete(value);
+        }
+
+        @Override
+        public void refused(Refusal why) {
+            answered.completeExceptionally(new AssertionError(why));
+        }
+
+        void await() throws Exception {
+            var _ = answered.get(30, TimeUnit.SECONDS);
+        }
+    }
+
+    private static void put(Node node, String key) throws Exception {
+        var waiting = new Waiting<PutResponse>();
+        node.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), waiting);
+        waiting.await();
+    }
+
+    @Test
+    void keysAndTheirChangesAreCounted() throws Exception {
+        var config = ((Outcome.Run) CommandLine.read(List.of("--data-dir=" + dir), Map.of())).config();
+        var metrics = new Metrics(Metrics.Detail.BASIC);
+        var member = DiskMember.start(
+                config, metrics, new NodeFactory.PeerAccess(RaftTransport.NONE, PeerClient.NONE), _ -> {});
+        try {
+            member.ready().get(60, TimeUnit.SECONDS);
+            var node = member.node();
+            put(node, "a");
+            put(node, "b");
+            assertThat(metrics.mvcc.keys.value()).isEqualTo(2);
+            put(node, "b");
+            put(node, "c");
+            assertThat(metrics.mvcc.keys.value()).isEqualTo(3);
+            var deleted = new Waiting<DeleteRangeResponse>();
+            node.deleteRange(
+                    DeleteRangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("a"))
+                            .setRangeEnd(ByteString.copyFromUtf8("c"))
+                            .build(),
+                    deleted);
+            deleted.await();
+            assertThat(metrics.mvcc.keys.value()).isEqualTo(1);
+            assertThat(metrics.mvcc.puts.value()).isEqualTo(4);
+            assertThat(metrics.mvcc.putBytes.value()).isEqualTo(4);
+            assertThat(metrics.mvcc.deletes.value()).isEqualTo(2);
+        } finally {
+            member.close();
+        }
+    }
+
+    @Test
+    void aQuietWatchIsToldHowFarItIsAsOftenAsTheFlagSays() throws Exception {
+        try (var member = new RunningMember(dir, "--watch-progress-notify-interval=100ms")) {
+            var progress = new CompletableFuture<WatchResponse>();
+            var requests = WatchGrpc.newStub(member.channel()).watch(new StreamObserver<>() {
+                @Override
+                public void onNext(WatchResponse response) {
+                    if (!response.getCreated()) {
+                        progress.complete(response);
+                    }
+                }
+
+                @Override
+                public void onError(Throwable end) {
+                    progress.completeExceptionally(end);
+                }
+
+                @Override
+                public void onCompleted() {}
+            });
+            var create = WatchCreateRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("a"))
+                    .setProgressNotify(true);
+            requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+            var told = progress.get(30, TimeUnit.SECONDS);
+            assertThat(told.getEventsList()).isEmpty();
+            assertThat(told.getCanceled()).isFalse();
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package dev.cetera.embed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.logs.Logs;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.epoll.EpollDomainDatagramChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.unix.DomainDatagramPacket;
+import io.netty.channel.unix.DomainSocketAddress;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+@EnabledOnOs(value = OS.LINUX, disabledReason = "systemd is Linux' alone")
+final class SystemdNotifierTest {
+    @TempDir
+    private Path dir;
+
+    private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
+
+    private void listenAt(String address, Runnable then) {
+        var group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+        try {
+            new Bootstrap()
+                    .group(group)
+                    .channel(EpollDomainDatagramChannel.class)
+                    .handler(new SimpleChannelInboundHandler<DomainDatagramPacket>() {
+                        @Override
+                        protected void channelRead0(ChannelHandlerContext context, DomainDatagramPacket packet) {
+                            told.add(packet.content().toString(StandardCharsets.UTF_8));
+                        }
+                    })
+                    .bind(new DomainSocketAddress(address))
+                    .syncUninterruptibly();
+            then.run();
+        } finally {
+            group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        }
+    }
+
+    private String next() {
+        try {
+            return String.valueOf(told.poll(10, TimeUnit.SECONDS));
+        } catch (InterruptedException hurried) {
+            throw new AssertionError(hurried);
+        }
+    }
+
+    @Test
+    void itIsToldWhenTheMemberServesAndWhenItEnds() {
+        var socket = dir.resolve("notify").toString();
+        listenAt(socket, () -> {
+            var manager = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket));
+            manager.ready();
+            assertThat(next()).isEqualTo("READY=1");
+            manager.stopping();
+            assertThat(next()).isEqualTo("STOPPING=1");
+        });
+    }
+
+    /// What a service is that may not execute what Netty brings.
+    static final class Hardened {
+        static void main(String[] args) {
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", args[0])).ready();
+        }
+
+        private static void start(String socket) {
+            try {
+                var _ = new ProcessBuilder(
+                                ProcessHandle.current().info().command().orElseThrow(),
+                                "-Dio.netty.transport.noNative=true",
+                                "--enable-native-access=ALL-UNNAMED",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                Hardened.class.getName(),
+                                socket)
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start();
+            } catch (IOException failed) {
+                throw new AssertionError(failed);
+            }
+        }
+    }
+
+    @Test
+    void itIsToldByAHardenedServiceToo() {
+        var socket = dir.resolve("notify").toString();
+        listenAt(socket, () -> {
+            Hardened.start(socket);
+            assertThat(next()).isEqualTo("READY=1");
+        });
+    }
+
+    @Test
+    void aSocketMayBeInNoDirectory() {
+        var name = "cetera-" + ProcessHandle.current().pid();
+        listenAt("\0" + name, () -> {
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "@" + name)).ready();
+            assertThat(next()).isEqualTo("READY=1");
+        });
+    }
+
+    @Test
+    void nobodyListeningIsNoReasonToEnd() {
+        SystemdNotifier.of(Map.of("NOTIFY_SOCKET", dir.resolve("nosuch").toString()))
+                .ready();
+        SystemdNotifier.of(Map.of()).ready();
+        assertThat(told).isEmpty();
+    }
+
+    @Test
+    void theJournalIsKnownByTheFileThatLeadsToIt() throws IOException {
+        var here = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");
+        var known = Map.of("JOURNAL_STREAM", here.get("dev") + ":" + here.get("ino"));
+        assertThat(SystemdNotifier.of(known).errorsReader()).isEqualTo(Logs.Reader.JOURNAL);
+        var inherited = Map.of("JOURNAL_STREAM", "8:1");
+        assertThat(SystemdNotifier.of(inherited).errorsReader()).isEqualTo(Logs.Reader.ANYBODY);
+        assertThat(SystemdNotifier.of(Map.of()).errorsReader()).isEqualTo(Logs.Reader.ANYBODY);
+    }
+}

@@ -1,0 +1,165 @@
+package dev.cetera.http.json;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.http.LazyValues;
+import dev.cetera.listener.TestServer;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.rpc.InProcessChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/// Answers that are too long to be there as a whole for everybody who might ask.
+final class LongResponsesTest {
+    private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
+    private static final Pattern KEY = Pattern.compile("\"key\":");
+
+    /// The gateway in front of a node that answers as it is told.
+    private static final class Served implements AutoCloseable {
+        final TestServer server;
+        final ResponseMemoryBudget room;
+        private final HttpClient client = HttpClient.newHttpClient();
+
+        Served(long patienceMillis, long roomBytes) throws Exception {
+            room = new ResponseMemoryBudget(roomBytes);
+            var calls = new InProcessChannel();
+            var gateway = new Gateway(calls, TestServer.LIMITS.maxMessageBytes(), patienceMillis, room);
+            server = new TestServer(
+                    ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()));
+            calls.serve(server.services);
+        }
+
+        String post(String path, String body) throws IOException, InterruptedException {
+            var uri = URI.create("http://127.0.0.1:" + server.address().getPort() + path);
+            var request = HttpRequest.newBuilder(uri)
+                    .POST(BodyPublishers.ofString(body))
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .build();
+            return client.send(request, BodyHandlers.ofString()).body();
+        }
+
+        /// Asks for everything and reads nothing.
+        Socket asks() throws IOException {
+            var socket = new Socket(
+                    InetAddress.getLoopbackAddress(), server.address().getPort());
+            var head = "POST /v3beta/kv/range HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + "Content-Length: "
+                    + ALL.length() + "\r\n\r\n";
+            socket.getOutputStream().write((head + ALL).getBytes(StandardCharsets.US_ASCII));
+            return socket;
+        }
+
+        @Override
+        public void close() {
+            client.close();
+            server.close();
+        }
+    }
+
+    @Test
+    void aListIsOneObjectThoughItIsMadeInPieces() throws Exception {
+        try (var served = new Served(60_000, 0)) {
+            served.server.node.list = new LazyValues(5_000, 1_000);
+            var answer =
+                    JsonParser.parseString(served.post("/v3beta/kv/range", ALL)).getAsJsonObject();
+            assertThat(answer.get("count").getAsString()).isEqualTo("5000");
+            var kvs = answer.getAsJsonArray("kvs");
+            assertThat(kvs).hasSize(5_000);
+            assertThat(kvs.get(4_999).getAsJsonObject().get("key").getAsString())
+                    .isEqualTo("azAwMDQ5OTk=");
+        }
+    }
+
+    @Test
+    void aListLacksNothingWhenItIsReadLate() throws Exception {
+        try (var served = new Served(60_000, 0)) {
+            var list = new LazyValues(400, 50_000);
+            served.server.node.list = list;
+            try (var socket = served.asks()) {
+                socket.setSoTimeout(30_000);
+                var made = new Object() {
+                    long bytes;
+                    int looks;
+                };
+                await("the connection takes no more", Duration.ofSeconds(30), () -> {
+                    long now = list.given.get();
+                    made.looks = now > 0 && now == made.bytes ? made.looks + 1 : 0;
+                    made.bytes = now;
+                    return made.looks == 20;
+                });
+                var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+                assertThat(KEY.matcher(answer).results().count()).isEqualTo(400);
+            }
+        }
+    }
+
+    @Test
+    void aListTakesRoomOnlyForWhatIsNotYetWritten() throws Exception {
+        long room = 2_000_000;
+        try (var served = new Served(60_000, room)) {
+            served.server.node.list = new LazyValues(30, 400_000);
+            var answer =
+                    JsonParser.parseString(served.post("/v3beta/kv/range", ALL)).getAsJsonObject();
+            assertThat(answer.getAsJsonArray("kvs")).hasSize(30);
+            await("all of the room is free", Duration.ofSeconds(30), () -> {
+                boolean free = served.room.tryTake(room);
+                served.room.giveBack(free ? room : 0);
+                return free;
+            });
+        }
+    }
+
+    @Test
+    void aListThatCannotBeReadEndsItsCall() throws Exception {
+        try (var served = new Served(60_000, 0)) {
+            var list = new LazyValues(5_000, 1_000);
+            list.close();
+            served.server.node.list = list;
+            assertThat(served.post("/v3beta/kv/range", ALL)).contains("too many requests");
+            await(
+                    "nobody is asked any more",
+                    Duration.ofSeconds(30),
+                    () -> served.server.services.unaryInFlight() == 0);
+        }
+    }
+
+    @Test
+    void whatIsNotReadIsNotMadeAndWhoReadsNothingIsCutOff() throws Exception {
+        try (var served = new Served(300, 0)) {
+            var list = new LazyValues(100_000, 1_000);
+            served.server.node.list = list;
+            try (var socket = served.asks()) {
+                list.closed.get(30, TimeUnit.SECONDS);
+                assertThat(list.given.get()).isPositive().isLessThan(list.bytes() / 2); // sockets' buffers take some
+                assertThat(socket.isConnected()).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void whatHasToBeHeldNeedsRoom() throws Exception {
+        try (var served = new Served(60_000, 0)) {
+            for (int i = 0; i < 400; i++) {
+                var put = "{\"key\":\"" + (1000 + i) + "\",\"value\":\"" + "A".repeat(900) + "\"}";
+                assertThat(served.post("/v3beta/kv/put", put)).contains("header");
+            }
+            assertThat(served.post("/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL + "}]}"))
+                    .contains("answer is too large to be held");
+        }
+    }
+}

@@ -1,0 +1,429 @@
+package dev.cetera.http2;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.http.LazyValues;
+import dev.cetera.listener.TestServer;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.node.Callback;
+import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.RpcLimits;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class Http2StreamWriterTest {
+    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final CallOptions ANY_SIZE = CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE);
+    private static final RangeRequest ALL = RangeRequest.newBuilder()
+            .setKey(ByteString.copyFrom(new byte[1]))
+            .setRangeEnd(ByteString.copyFrom(new byte[1]))
+            .build();
+
+    private TestServer server;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new TestServer();
+    }
+
+    private LazyValues serve(int number, int valueBytes, ConnectionTimeouts times) throws Exception {
+        server.close();
+        server = new TestServer(times);
+        var list = new LazyValues(number, valueBytes);
+        server.node.list = list;
+        return list;
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    /// A client that takes the message only when it is told to.
+    private static final class Reluctant<Q, A> extends ClientCall.Listener<A> {
+        final CompletableFuture<A> message = new CompletableFuture<>();
+        final CompletableFuture<Status> end = new CompletableFuture<>();
+        final ClientCall<Q, A> call;
+
+        Reluctant(TestServer server, MethodDescriptor<Q, A> method, Q request) {
+            call = server.channel().newCall(method, ANY_SIZE);
+            call.start(this, new Metadata());
+            call.sendMessage(request);
+            call.halfClose();
+        }
+
+        @Override
+        public void onMessage(A response) {
+            message.complete(response);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+        }
+    }
+
+    private Reluctant<RangeRequest, RangeResponse> asksForAll() {
+        return new Reluctant<>(server, KVGrpc.getRangeMethod(), ALL);
+    }
+
+    /// Those on connections of their own: the one that is full is full for all of its calls.
+    private void otherCallsGoOn() {
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        var other =
+                NettyChannelBuilder.forAddress(server.address()).usePlaintext().build();
+        try {
+            assertThat(KVGrpc.newBlockingStub(other).put(put).hasHeader()).isTrue();
+        } finally {
+            other.shutdownNow();
+        }
+    }
+
+    /// Waits for a range that is being answered.
+    private static int asked(FakeNode node) {
+        synchronized (node) {
+            return node.seen.size();
+        }
+    }
+
+    @Test
+    void aLongAnswerArrivesAsOneMessage() throws Exception {
+        var list = serve(9_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var response = ClientCalls.blockingUnaryCall(server.channel(), KVGrpc.getRangeMethod(), ANY_SIZE, ALL);
+        assertThat(response.getCount()).isEqualTo(9_000);
+        assertThat(response.getHeader().getRevision()).isEqualTo(1);
+        assertThat(response.getKvsList().stream().map(kv -> kv.toByteString()))
+                .isEqualTo(IntStream.range(0, 9_000)
+                        .mapToObj(i -> ByteString.copyFrom(list.at(i).encoded()))
+                        .toList());
+        assertThat(server.metrics.server.clientSentBytes.value()).isEqualTo(response.getSerializedSize());
+        assertThat(server.services.unaryInFlight()).isZero();
+        otherCallsGoOn();
+    }
+
+    /// The node finds that out on a thread of its own.
+    @Test
+    void aLongAnswerIsMadeInPiecesAlsoWhenItsCallerHadToBeFoundOut() throws Exception {
+        var list = serve(9_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "alice");
+        var channel =
+                ClientInterceptors.intercept(server.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
+        var response = ClientCalls.blockingUnaryCall(channel, KVGrpc.getRangeMethod(), ANY_SIZE, ALL);
+        assertThat(response.getKvsCount()).isEqualTo(9_000);
+        assertThat(list.given.get()).isEqualTo(list.bytes());
+    }
+
+    @Test
+    void manyOfThemShareAConnection() throws Exception {
+        var clients = new ArrayList<Reluctant<RangeRequest, RangeResponse>>();
+        for (int i = 0; i < 20; i++) {
+            server.node.list = new LazyValues(1_000 + i, 1_000);
+            clients.add(asksForAll());
+            int asked = i + 1;
+            await("the range is asked for", LONG, () -> asked(server.node) == asked);
+        }
+        clients.forEach(client -> client.call.request(1));
+        for (int i = 0; i < clients.size(); i++) {
+            assertThat(clients.get(i).message.get(30, TimeUnit.SECONDS).getKvsCount())
+                    .isEqualTo(1_000 + i);
+        }
+    }
+
+    @Test
+    void whatAClientDoesNotReadIsNotMade() throws Exception {
+        var list = serve(50_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var client = asksForAll();
+        await("a piece is made", LONG, () -> list.given.get() > 0);
+        otherCallsGoOn();
+        otherCallsGoOn();
+        long window = 1 << 20; // the client library's, which it fills unasked
+        assertThat(list.given.get()).isLessThan(2 * window);
+        client.call.request(1);
+        assertThat(client.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(50_000);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+    }
+
+    @Test
+    void aClientThatReadsNothingForTooLongIsCutOff() throws Exception {
+        var list = serve(50_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 200));
+        var client = asksForAll();
+        list.closed.get(30, TimeUnit.SECONDS);
+        assertThat(list.given.get()).isPositive().isLessThan(list.bytes());
+        await("gRPC has forgotten it", LONG, () -> server.services.unaryInFlight() == 0);
+        otherCallsGoOn();
+        client.call.request(1);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+
+    @Test
+    void anAnswerThatTakesTooLongInAllIsCutOff() throws Exception {
+        var list = serve(9_000, 1_000, new ConnectionTimeouts(10_000, 10_000, 100));
+        list.handing = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS); // more than a hundred times
+        var client = asksForAll();
+        client.call.request(1);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        list.closed.get(30, TimeUnit.SECONDS);
+        assertThat(list.given.get()).isPositive().isLessThan(list.bytes());
+        otherCallsGoOn();
+    }
+
+    private void putLargeValue() {
+        putValue(5 << 20);
+    }
+
+    private void putValue(int bytes) {
+        var large = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setValue(ByteString.copyFrom(new byte[bytes]))
+                .build();
+        server.node.put(large, new Callback<>() {
+            @Override
+            public void done(PutResponse value) {}
+
+            @Override
+            public void refused(Refusal why) {
+                throw new AssertionError(why);
+            }
+        });
+    }
+
+    private Reluctant<TxnRequest, TxnResponse> readsAllInATransaction() {
+        var request = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(ALL))
+                .build();
+        return new Reluctant<>(server, KVGrpc.getTxnMethod(), request);
+    }
+
+    private boolean isFree(long bytes) {
+        boolean free = server.node.room.tryTake(bytes);
+        server.node.room.giveBack(free ? bytes : 0);
+        return free;
+    }
+
+    @Test
+    void whatATransactionHasReadTakesRoomUntilItIsTaken() throws Exception {
+        server.node.room = new ResponseMemoryBudget(6 << 20);
+        putLargeValue();
+        var client = readsAllInATransaction();
+        await("the answer is held", LONG, () -> !isFree(2 << 20));
+        var second = readsAllInATransaction();
+        second.call.request(1);
+        var refused = second.end.get(30, TimeUnit.SECONDS);
+        assertThat(refused.getDescription()).isEqualTo(Refusal.ANSWER_TOO_LARGE.text());
+        client.call.request(1);
+        var read = client.message.get(30, TimeUnit.SECONDS).getResponses(0).getResponseRange();
+        assertThat(read.getKvs(0).getValue().size()).isEqualTo(5 << 20);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+        await("the room is free", LONG, () -> isFree(6 << 20));
+    }
+
+    @Test
+    void whoTakesNoneOfItForTooLongGivesTheRoomBack() throws Exception {
+        serve(0, 0, new ConnectionTimeouts(10_000, 10_000, 2_000));
+        server.node.room = new ResponseMemoryBudget(6 << 20);
+        putLargeValue();
+        var client = readsAllInATransaction();
+        await("the answer is held", LONG, () -> !isFree(2 << 20));
+        await("the room is free", LONG, () -> isFree(6 << 20));
+        client.call.request(1);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+
+    private long listsAskedFor() {
+        return server.node.seen.stream().filter(ALL::equals).count();
+    }
+
+    @Test
+    void callsWaitBehindAnswersThatTheirClientDoesNotRead() throws Exception {
+        putLargeValue();
+        var first = asksForAll();
+        await("the first list is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn(); // the node answers one after the other, so the list has been answered
+        var second = asksForAll();
+        otherCallsGoOn();
+        assertThat(listsAskedFor()).isEqualTo(1);
+        first.call.request(1);
+        assertThat(first.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(1);
+        second.call.request(1);
+        assertThat(second.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(2);
+        assertThat(listsAskedFor()).isEqualTo(2);
+    }
+
+    /// A stream's messages are gRPC's, whatever their size.
+    @Test
+    void answersInPartsHoldUpCallsAndAreHeldUp() throws Exception {
+        putLargeValue();
+        var first = new Reluctant<>(server, KVGrpc.getRangeStreamMethod(), ALL);
+        await("the first list is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn(); // the node answers one after the other, so the list has been answered
+        var second = new Reluctant<>(server, KVGrpc.getRangeStreamMethod(), ALL);
+        otherCallsGoOn();
+        assertThat(listsAskedFor()).isEqualTo(1);
+        first.call.request(1);
+        assertThat(first.message.get(30, TimeUnit.SECONDS).getRangeResponse().getKvsCount())
+                .isEqualTo(1);
+        second.call.request(1);
+        assertThat(second.message.get(30, TimeUnit.SECONDS).getRangeResponse().getKvsCount())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void aLongAnswerDoesNotWaitForWhatItsClientLeavesUnread() throws Exception {
+        putValue(3 << 20); // beyond the client's window, by less than makes calls wait
+        var unread = asksForAll();
+        await("the value is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn();
+        server.node.list = new LazyValues(9_000, 1_000);
+        var read = asksForAll();
+        read.call.request(1);
+        assertThat(read.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(9_000);
+        assertThat(unread.message).isNotDone();
+    }
+
+    @Test
+    void longAnswersTakeTurnsWhereThereIsRoomForOne() throws Exception {
+        putValue(3 << 20);
+        var unread = asksForAll();
+        await("the value is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn();
+        server.node.list = new LazyValues(60_000, 1_000);
+        var longer = asksForAll();
+        await("the longer one is asked for", LONG, () -> listsAskedFor() == 2);
+        server.node.list = new LazyValues(3_000, 1_000);
+        var shorter = asksForAll();
+        await("the shorter one is asked for", LONG, () -> listsAskedFor() == 3);
+        // Asked where the shorter one arrives: this thread may wake up too late.
+        var longerWasThere = shorter.message.thenApply(_ -> longer.message.isDone());
+        longer.call.request(1);
+        shorter.call.request(1);
+        assertThat(longerWasThere.get(30, TimeUnit.SECONDS)).isFalse();
+        assertThat(shorter.message.join().getKvsCount()).isEqualTo(3_000);
+        assertThat(longer.message.get(30, TimeUnit.SECONDS).getKvsCount()).isEqualTo(60_000);
+        assertThat(unread.message).isNotDone();
+    }
+
+    /// Puts 400 kB so many times, behind an answer that is not read.
+    private void onlyTheFirstPutsWait(int number) throws Exception {
+        putLargeValue();
+        var unread = asksForAll();
+        await("the list is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn();
+        var put = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("b"))
+                .setValue(ByteString.copyFrom(new byte[400_000]))
+                .build();
+        var waiting = new ArrayList<Reluctant<PutRequest, PutResponse>>();
+        for (int i = 0; i < number; i++) {
+            waiting.add(new Reluctant<>(server, KVGrpc.getPutMethod(), put));
+        }
+        waiting.forEach(each -> each.call.request(1));
+        // Their data arrive side by side, so it may be any of them.
+        var ends = waiting.stream().map(each -> each.end).toArray(CompletableFuture<?>[]::new);
+        var first = (Status) CompletableFuture.anyOf(ends).get(30, TimeUnit.SECONDS);
+        assertThat(first.getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
+        unread.call.request(1);
+        CompletableFuture.allOf(ends).get(30, TimeUnit.SECONDS);
+        // Those who waited have come as far as the node, which takes no such value.
+        assertThat(waiting)
+                .extracting(each -> each.end.join().getDescription())
+                .contains(Refusal.REQUEST_TOO_LARGE.text());
+    }
+
+    @Test
+    void callsThatWaitForRoomAreFew() throws Exception {
+        onlyTheFirstPutsWait(50);
+    }
+
+    @Test
+    void whenMemoryIsShortTheyAreFewer() throws Exception {
+        server.leaveUnsentElsewhere(Long.MAX_VALUE / 2);
+        onlyTheFirstPutsWait(3);
+    }
+
+    @Test
+    void whenMemoryIsShortOneMayWaitWhateverItsSize() throws Exception {
+        server.close();
+        server = new TestServer(new RpcLimits(4, 2 << 20));
+        server.leaveUnsentElsewhere(Long.MAX_VALUE / 2);
+        putLargeValue();
+        var unread = asksForAll();
+        await("the list is asked for", LONG, () -> listsAskedFor() == 1);
+        otherCallsGoOn();
+        long before = server.unsent();
+        int size = 3 << 19; // more than all that wait may have together
+        var put = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("b"))
+                .setValue(ByteString.copyFrom(new byte[size]))
+                .build();
+        var waiting = new Reluctant<>(server, KVGrpc.getPutMethod(), put);
+        waiting.call.request(1);
+        await("it waits", LONG, () -> server.unsent() - before > size);
+        unread.call.request(1);
+        assertThat(waiting.end.get(30, TimeUnit.SECONDS).isOk()).isTrue();
+    }
+
+    @Test
+    void aClientThatGoesLetsGoOfTheList() throws Exception {
+        var list = serve(50_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var client = asksForAll();
+        await("a piece is made", LONG, () -> list.given.get() > 0);
+        client.call.cancel("enough", null);
+        list.closed.get(30, TimeUnit.SECONDS);
+        otherCallsGoOn();
+    }
+
+    @Test
+    void aListThatCannotBeReadToItsEndEndsTheCall() throws Exception {
+        var list = serve(50_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var client = asksForAll();
+        await("a piece is made", LONG, () -> list.given.get() > 0);
+        list.broken = true;
+        client.call.request(1);
+        assertThat(client.end.get(30, TimeUnit.SECONDS).isOk()).isFalse();
+        list.closed.get(30, TimeUnit.SECONDS);
+        otherCallsGoOn();
+    }
+
+    @Test
+    void anAnswerThatNoMessageCanHoldIsRefused() throws Exception {
+        var list = serve(3_000_000, 1_000, ConnectionTimeouts.DEFAULT);
+        var refused = catchThrowableOfType(
+                StatusRuntimeException.class,
+                () -> ClientCalls.blockingUnaryCall(server.channel(), KVGrpc.getRangeMethod(), ANY_SIZE, ALL));
+        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(refused.getStatus().getDescription())
+                .startsWith("grpc: trying to send message larger than max (")
+                .endsWith(" vs. 2147483647)");
+        assertThat(list.closed).isDone();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.cetera.http2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
+import io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.netty.util.ReferenceCountUtil;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Test;
+
+final class HttpStreamChannelTest {
+    /// Stands where the socket is, and nothing ever leaves.
+    private static final class StuckSocket extends ChannelOutboundHandlerAdapter {
+        @Override
+        public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    /// Its place among all that is held for clients is free from then on.
+    @Test
+    void aPageThatIsCutOffIsLetGoThoughItsClientTakesNoWordOfIt() throws Exception {
+        var handler = new Http2ConnectionHandlerBuilder()
+                .server(true)
+                .frameListener(new Http2FrameAdapter())
+                .build();
+        var channel = new EmbeddedChannel(new StuckSocket(), handler);
+        StreamResetEncoder.takeOver(handler);
+        handler.encoder().flowController().initialWindowSize(0);
+        var _ = handler.connection().remote().createStream(1, false);
+        var session = SSLContext.getDefault().createSSLEngine().getSession();
+        var page = new HttpStreamChannel(channel.pipeline().context(handler), handler, 1, session, List.of());
+        var _ = channel.eventLoop().register(page);
+        var body = Unpooled.wrappedBuffer(new byte[10]);
+        var _ = page.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, body));
+        assertThat(body.refCnt()).isPositive();
+        var _ = page.close();
+        assertThat(body.refCnt()).isZero();
+    }
+}

@@ -1,0 +1,76 @@
+package dev.cetera.http2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.loop.BatchScope;
+import dev.cetera.loop.BatchingThread;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ResponseBatcherTest {
+    private final EventLoop loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()).next();
+    private final ConcurrentLinkedQueue<String> sent = new ConcurrentLinkedQueue<>();
+
+    @AfterEach
+    void end() {
+        var _ = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+
+    /// What the event loop has done once it has done all that it was given.
+    private List<String> sent() throws Exception {
+        loop.submit(() -> {}).sync();
+        return List.copyOf(sent);
+    }
+
+    /// A thread whose round ends when the test says so, however long that takes.
+    private static final class LongRound extends Thread implements BatchScope {
+        final Set<Runnable> atItsEnd = new LinkedHashSet<>();
+
+        LongRound(Runnable work) {
+            super(work);
+        }
+
+        @Override
+        public void atItsEnd(Runnable what) {
+            atItsEnd.add(what);
+        }
+    }
+
+    @Test
+    void anEventLoopGetsAllAnswersOfARoundAtItsEnd() throws Exception {
+        var responseBatcher = loop.submit(() -> ResponseBatcher.of(loop)).get();
+        var round = new LongRound(() -> {
+            responseBatcher.add(() -> sent.add("first"));
+            responseBatcher.add(() -> sent.add("second"));
+        });
+        round.start();
+        round.join();
+        assertThat(sent()).isEmpty();
+        assertThat(round.atItsEnd).hasSize(1);
+        round.atItsEnd.forEach(Runnable::run);
+        assertThat(sent()).containsExactly("first", "second");
+    }
+
+    @Test
+    void oneThatFailsKeepsNoOtherFromItsClient() throws Exception {
+        var responseBatcher = loop.submit(() -> ResponseBatcher.of(loop)).get();
+        var thread = new BatchingThread("round", worker -> {
+            responseBatcher.add(() -> {
+                throw new IllegalStateException("the connection is broken");
+            });
+            responseBatcher.add(() -> sent.add("other"));
+        });
+        thread.start();
+        thread.join();
+        var _ = sent();
+        assertThat(sent()).containsExactly("other");
+    }
+}

@@ -1,0 +1,33 @@
+package dev.cetera.http2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
+import io.netty.handler.codec.http2.Http2FrameAdapter;
+import org.junit.jupiter.api.Test;
+
+final class StreamResetEncoderTest {
+    /// gRPC closes a connection on which streams are ended by the thousand, and counts each word about one.
+    @Test
+    void aStreamThatClosesIsNotEndedOnceMoreForWhatWaitedForIt() throws Exception {
+        var handler = new Http2ConnectionHandlerBuilder()
+                .server(true)
+                .frameListener(new Http2FrameAdapter())
+                .build();
+        var channel = new EmbeddedChannel(handler);
+        StreamResetEncoder.takeOver(handler);
+        handler.encoder().flowController().initialWindowSize(0);
+        var stream = handler.connection().remote().createStream(1, false);
+        var ctx = channel.pipeline().context(handler);
+        var written =
+                handler.encoder().writeData(ctx, 1, Unpooled.wrappedBuffer(new byte[10]), 0, false, ctx.newPromise());
+        channel.flushOutbound();
+        channel.releaseOutbound(); // the settings
+        assertThat(written.isDone()).isFalse();
+        stream.close();
+        assertThat(written.isDone()).isTrue();
+        assertThat(channel.outboundMessages()).isEmpty();
+    }
+}

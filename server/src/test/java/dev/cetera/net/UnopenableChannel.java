@@ -1,0 +1,32 @@
+package dev.cetera.net;
+
+import io.netty.channel.ChannelException;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.nio.channels.spi.SelectorProvider;
+
+/// A connection that can't even be made, as in a process that has all the files open that it may.
+public final class UnopenableChannel extends NioSocketChannel {
+    /// Always fails. Netty calls it.
+    public UnopenableChannel() {
+        super(noneLeft());
+    }
+
+    private static SelectorProvider noneLeft() {
+        throw new ChannelException("Too many open files");
+    }
+
+    /// One event loop, from which no connection can be opened.
+    public static EventLoops transport() {
+        return new EventLoops(
+                NioIoHandler.newFactory(),
+                NioServerSocketChannel.class,
+                UnopenableChannel.class,
+                NioServerDomainSocketChannel.class,
+                UnopenableChannel.class,
+                1,
+                ConnectionLimit.ofProcess());
+    }
+}

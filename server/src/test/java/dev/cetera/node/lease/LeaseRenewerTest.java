@@ -1,0 +1,41 @@
+package dev.cetera.node.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.SteppedEngine;
+import java.util.ArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class LeaseRenewerTest {
+    /// So that a leader that hands over asks its successor for them in that order, and the simulation replays it.
+    @Test
+    void renewalsThatStillWaitAreRefusedInTheOrderInWhichTheyCame() throws Exception {
+        try (var member = SteppedEngine.started(new FakeDisk(1))) {
+            member.propose(SteppedEngine.grant(1, 5));
+            member.settle();
+            var leaseRenewer = new LeaseRenewer(
+                    member.engine.machine().leases(), member.time(), SteppedEngine.Settings.DEFAULTS.config(), _ -> {});
+            var refused = new ArrayList<Integer>();
+            for (int i = 0; i < 32; i++) {
+                int number = i;
+                leaseRenewer.renew(1, new Callback<>() {
+                    @Override
+                    public void done(Long ttl) {
+                        throw new AssertionError("nothing was proven");
+                    }
+
+                    @Override
+                    public void refused(Refusal why) {
+                        refused.add(number);
+                    }
+                });
+            }
+            leaseRenewer.demoted();
+            assertThat(refused).isEqualTo(IntStream.range(0, 32).boxed().toList());
+        }
+    }
+}

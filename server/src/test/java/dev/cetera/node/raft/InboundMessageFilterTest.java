@@ -1,0 +1,152 @@
+package dev.cetera.node.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.spi.NodeLimits;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.Message;
+import dev.cetera.wal.Wal;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+class InboundMessageFilterTest {
+    private final AtomicBoolean backendIsBehind = new AtomicBoolean();
+    private final InboundMessageFilter inboundFilter = new InboundMessageFilter(
+            1,
+            () -> new Membership(List.of(), Set.of(9L), null),
+            NodeLimits.MAX_INBOUND_BYTES,
+            1_000,
+            2_000,
+            backendIsBehind::get);
+
+    private static Message heartbeat(long from) {
+        return new Message.Heartbeat(1, from, 1, 0, Message.NO_CONTEXT);
+    }
+
+    private static Message append(int bytes) {
+        return new Message.Append(1, 2, 1, 1, 1, List.of(new Entry(1, 2, EntryType.NORMAL, new byte[bytes])), 0);
+    }
+
+    private static Message proposal() {
+        return proposal(1);
+    }
+
+    private static Message proposal(int bytes) {
+        return new Message.Propose(1, 2, List.of(new Message.Payload(EntryType.NORMAL, new byte[bytes])));
+    }
+
+    @Test
+    void proposalsDoNotKeepTheRestOut() {
+        for (int i = 0; i < InboundMessageFilter.MAX_PROPOSALS; i++) {
+            assertThat(inboundFilter.admit(proposal())).isTrue();
+        }
+        assertThat(inboundFilter.admit(proposal())).isFalse();
+        for (int i = 0; i < InboundMessageFilter.MAX_OTHERS; i++) {
+            assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+        }
+        assertThat(inboundFilter.admit(heartbeat(2))).isFalse();
+        inboundFilter.release(proposal());
+        assertThat(inboundFilter.admit(heartbeat(2))).isFalse();
+        assertThat(inboundFilter.admit(proposal())).isTrue();
+    }
+
+    @Test
+    void bytesAreBoundedAndOneMessageOfAnySizeFits() {
+        int half = (int) (NodeLimits.MAX_INBOUND_BYTES / 2);
+        assertThat(inboundFilter.admit(append(half))).isTrue();
+        assertThat(inboundFilter.admit(append(half))).isFalse();
+        inboundFilter.release(append(half));
+        var huge = append((int) NodeLimits.MAX_INBOUND_BYTES + 1);
+        assertThat(inboundFilter.admit(huge)).isTrue();
+        assertThat(inboundFilter.admit(heartbeat(2))).isFalse();
+        inboundFilter.release(huge);
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+    }
+
+    @Test
+    void largeProposalsDoNotKeepHeartbeatsOut() {
+        var large = proposal((4 << 20) - 64);
+        for (int i = 0; i < 16; i++) {
+            assertThat(inboundFilter.admit(large)).isTrue();
+        }
+        assertThat(inboundFilter.admit(proposal())).isFalse();
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+    }
+
+    @Test
+    void whileTheDiskIsBehindNoEntriesComeInAndAllElseDoes() {
+        var entries = List.of(new Entry(1, 1, EntryType.NORMAL, new byte[1_000]));
+        inboundFilter.writing(entries);
+        assertThat(inboundFilter.admit(append(1))).isFalse();
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+        assertThat(inboundFilter.admit(new Message.Append(1, 2, 1, 0, 0, List.of(), 0)))
+                .isTrue();
+        inboundFilter.written(entries);
+        assertThat(inboundFilter.admit(append(1))).isTrue();
+    }
+
+    /// As while a large database is installed.
+    @Test
+    void whileTooMuchIsNotAppliedNoEntriesComeInButThoseThatBeginATerm() {
+        var entries = List.of(new Entry(1, 1, EntryType.NORMAL, new byte[1_000]));
+        inboundFilter.applying(entries);
+        assertThat(inboundFilter.admit(append(1))).isTrue();
+        inboundFilter.applying(entries);
+        assertThat(inboundFilter.admit(append(1))).isFalse();
+        var ofNewTerm = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
+        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, ofNewTerm, 0)))
+                .isTrue();
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+        assertThat(inboundFilter.admit(proposal())).isTrue();
+        inboundFilter.applied(entries);
+        assertThat(inboundFilter.admit(append(1))).isTrue();
+    }
+
+    @Test
+    void whileTheBackendFileIsBehindNothingComesInThatChangesIt() {
+        backendIsBehind.set(true);
+        assertThat(inboundFilter.admit(append(1))).isFalse();
+        assertThat(inboundFilter.admit(proposal())).isFalse();
+        var ofNewTerm = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
+        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, ofNewTerm, 0)))
+                .as("without which nobody could read")
+                .isTrue();
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+        backendIsBehind.set(false);
+        assertThat(inboundFilter.admit(append(1))).isTrue();
+        assertThat(inboundFilter.admit(proposal())).isTrue();
+    }
+
+    /// A member of etcd passes on what its own flag allows.
+    @Test
+    void aProposalThatIsTooLargeForTheLogStaysOut() {
+        assertThat(inboundFilter.admit(proposal(Wal.MAX_ENTRY_BYTES + 1))).isFalse();
+        assertThat(inboundFilter.admit(proposal(Wal.MAX_ENTRY_BYTES))).isTrue();
+    }
+
+    @Test
+    void strangersAreCountedAndTakeNoRoom() {
+        for (int i = 0; i < 2 * InboundMessageFilter.MAX_OTHERS; i++) {
+            assertThat(inboundFilter.admit(heartbeat(9))).as("removed").isFalse();
+            assertThat(inboundFilter.admit(heartbeat(1))).as("this one").isFalse();
+            assertThat(inboundFilter.admit(new Message.TimeoutNow(3, 2, 1)))
+                    .as("for another")
+                    .isFalse();
+        }
+        assertThat(inboundFilter.refused()).isEqualTo(6L * InboundMessageFilter.MAX_OTHERS);
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+    }
+
+    @Test
+    void whatThisMemberAskedMayComeBackToItWhenItLeadsByNow() {
+        assertThat(inboundFilter.admit(new Message.ReadIndex(1, 1, new byte[8])))
+                .isTrue();
+        assertThat(inboundFilter.admit(
+                        new Message.Propose(1, 1, List.of(new Message.Payload(EntryType.NORMAL, new byte[1])))))
+                .isTrue();
+    }
+}

@@ -1,0 +1,135 @@
+package dev.cetera.rpc.interceptor;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.node.Callback;
+import dev.cetera.node.FakeNode;
+import dev.cetera.rpc.RequestParser;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class AuthInterceptorTest {
+    private static final MethodDescriptor<InputStream, PutResponse> PUT = KVGrpc.getPutMethod().toBuilder(
+                    RequestParser.BYTES, KVGrpc.getPutMethod().getResponseMarshaller())
+            .build();
+
+    /// Its bytes are gone once it is closed, as those of gRPC's messages.
+    private static final class Fleeting extends ByteArrayInputStream {
+        private volatile boolean closed;
+
+        Fleeting(String text) {
+            super(text.getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public synchronized byte[] readAllBytes() {
+            assertThat(closed).isFalse();
+            return super.readAllBytes();
+        }
+
+        @Override
+        public void close() {
+            closed = true;
+        }
+    }
+
+    /// A call whose event loop brings the message as soon as it is asked for, as far as it gets.
+    private static final class Prompt extends ServerCall<InputStream, PutResponse> {
+        private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
+
+        @Override
+        public void request(int count) {
+            var eventLoop = Thread.ofPlatform().start(() -> {
+                var message = new Fleeting("message");
+                listener.onMessage(message);
+                message.close();
+            });
+            await("the message is taken, or waits", Duration.ofSeconds(10), () -> {
+                var state = eventLoop.getState();
+                return state == Thread.State.BLOCKED || state == Thread.State.TERMINATED;
+            });
+        }
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(PutResponse message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<InputStream, PutResponse> getMethodDescriptor() {
+            return PUT;
+        }
+    }
+
+    /// Asks for a message and reads it.
+    private static ServerCallHandler<InputStream, PutResponse> reading(CompletableFuture<String> read) {
+        return (call, _) -> {
+            call.request(1);
+            return new ServerCall.Listener<InputStream>() {
+                @Override
+                public void onMessage(InputStream message) {
+                    read.complete(new String(((Fleeting) message).readAllBytes(), StandardCharsets.UTF_8));
+                }
+            };
+        };
+    }
+
+    @SuppressWarnings("unchecked") // it is the handler of the one method
+    private static ServerCallHandler<InputStream, PutResponse> behindTheGate(
+            ServerCallHandler<InputStream, PutResponse> handler, FakeNode node) {
+        var service = ServerServiceDefinition.builder("etcdserverpb.KV")
+                .addMethod(PUT, handler)
+                .build();
+        var gated = AuthInterceptor.service(service, node, CertificateAuth.IGNORE);
+        return (ServerCallHandler<InputStream, PutResponse>)
+                gated.getMethods().iterator().next().getServerCallHandler();
+    }
+
+    @Test
+    void aMessageWaitsForAServiceThatBeginsOnAnotherThread() throws Exception {
+        try (var node = new FakeNode()) {
+            var begun = new CompletableFuture<Void>();
+            node.linearize(
+                    new Callback<>() { // the node answers one after the other
+                        @Override
+                        public void done(Long value) {
+                            begun.join();
+                        }
+
+                        @Override
+                        public void refused(Refusal why) {}
+                    });
+            var read = new CompletableFuture<String>();
+            var call = new Prompt();
+            var headers = new Metadata();
+            headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "alice");
+            call.listener = behindTheGate(reading(read), node).startCall(call, headers);
+            begun.complete(null);
+            assertThat(read.get(10, TimeUnit.SECONDS)).isEqualTo("message");
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package dev.cetera.rpc.interceptor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.Objects;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Whom a call names, by its token or by its client's certificate.
+class CallCredentialTest {
+    private static final class Call extends ServerCall<String, String> {
+        private final Attributes attributes;
+
+        Call(@Nullable Certificate certificate) {
+            attributes = Attributes.newBuilder()
+                    .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session(certificate))
+                    .build();
+        }
+
+        private static SSLSession session(@Nullable Certificate certificate) {
+            return (SSLSession) Proxy.newProxyInstance(
+                    CallCredentialTest.class.getClassLoader(), new Class<?>[] {SSLSession.class}, (_, method, _) -> {
+                        if (!method.getName().equals("getPeerCertificates")) {
+                            throw new AssertionError(method);
+                        }
+                        if (certificate == null) {
+                            throw new SSLPeerUnverifiedException("none");
+                        }
+                        return new Certificate[] {certificate};
+                    });
+        }
+
+        @Override
+        public Attributes getAttributes() {
+            return attributes;
+        }
+
+        @Override
+        public void request(int count) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(String message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<String, String> getMethodDescriptor() {
+            throw new AssertionError("not asked for");
+        }
+    }
+
+    /// Its subject is `CN=root`.
+    private static Certificate rootCertificate() throws IOException, CertificateException {
+        try (var pem =
+                Objects.requireNonNull(CallCredentialTest.class.getResourceAsStream("/token/root-certificate.pem"))) {
+            return CertificateFactory.getInstance("X.509").generateCertificate(pem);
+        }
+    }
+
+    private static Metadata with(String... pairs) {
+        var headers = new Metadata();
+        for (int i = 0; i < pairs.length; i += 2) {
+            headers.put(Metadata.Key.of(pairs[i], Metadata.ASCII_STRING_MARSHALLER), pairs[i + 1]);
+        }
+        return headers;
+    }
+
+    @Test
+    void aTokenIsTakenAsItComesAndUnderEitherName() throws Exception {
+        var call = new Call(rootCertificate());
+        assertThat(CallCredential.of(call, with("token", "a.1", "authorization", "b.2"), CertificateAuth.NAME)
+                        .token())
+                .isEqualTo("a.1");
+        assertThat(CallCredential.of(call, with("authorization", "Bearer b.2"), CertificateAuth.NAME))
+                .isEqualTo(new CallCredential("Bearer b.2", null));
+        assertThat(CallCredential.of(call, with("token", "first", "token", "second"), CertificateAuth.NAME)
+                        .token())
+                .isEqualTo("first");
+    }
+
+    @Test
+    void withoutATokenTheCertificateNamesTheClient() throws Exception {
+        var call = new Call(rootCertificate());
+        assertThat(CallCredential.of(call, with(), CertificateAuth.NAME)).isEqualTo(new CallCredential(null, "root"));
+        assertThat(CallCredential.of(call, with(), CertificateAuth.IGNORE)).isEqualTo(CallCredential.NOTHING);
+        assertThat(CallCredential.of(new Call(null), with(), CertificateAuth.NAME))
+                .isEqualTo(CallCredential.NOTHING);
+    }
+
+    /// As Go reads them, in the order of the certificate.
+    @Test
+    void ofSeveralCommonNamesTheLastNamesTheClient(@TempDir Path directory) {
+        var signed = new TestAuthority(directory, "ca").sign("several", Wish.of("first,CN=second"));
+        assertThat(CallCredential.of(new Call(signed.x509()), with(), CertificateAuth.NAME))
+                .isEqualTo(new CallCredential(null, "second"));
+    }
+
+    /// CVE-2018-16886: whoever came through the gateway was taken for whom the gateway's certificate names.
+    @Test
+    void cve2018_16886TheGatewaysCertificateNamesNobody() throws Exception {
+        var call = new Call(rootCertificate());
+        assertThat(CallCredential.of(call, with("grpcgateway-accept", "*/*"), CertificateAuth.NAME))
+                .isEqualTo(CallCredential.NOTHING);
+        assertThat(CallCredential.of(
+                        call, with("grpcgateway-accept", "*/*", "authorization", "a.1"), CertificateAuth.NAME))
+                .isEqualTo(new CallCredential("a.1", null));
+    }
+}

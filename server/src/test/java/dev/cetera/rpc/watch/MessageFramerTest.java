@@ -1,0 +1,119 @@
+package dev.cetera.rpc.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.mvcc.Changes;
+import dev.cetera.rpc.DirectConnection;
+import dev.cetera.rpc.watch.WatchTestHistory.Op;
+import dev.cetera.watch.EventRing;
+import dev.cetera.watch.KeyRange;
+import dev.cetera.watch.Response;
+import dev.cetera.watch.WatchCounters;
+import dev.cetera.watch.WatchHub;
+import dev.cetera.watch.WatchLimits;
+import dev.cetera.watch.WatchSink;
+import dev.cetera.watch.WatchSpec;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/// What the watchers of one key are sent.
+class MessageFramerTest {
+    private static final byte[] ALL = {0};
+
+    private final WatchTestHistory past = new WatchTestHistory();
+
+    /// A client that keeps what it is sent.
+    private static final class Client implements WatchSink {
+        final List<Response> responses = new ArrayList<>();
+
+        @Override
+        public boolean ready() {
+            return true;
+        }
+
+        @Override
+        public void send(Response response) {
+            responses.add(response);
+        }
+
+        @Override
+        public void nextRequest() {}
+
+        DirectConnection.Frames framed() throws IOException {
+            var messageFramer = new MessageFramer();
+            messageFramer.add(message());
+            var frames = messageFramer.take();
+            assertThat(frames.contentBytes()).isEqualTo(message().size());
+            assertThat(Arrays.copyOfRange(bytes(frames), DirectConnection.Frames.PREFIX_BYTES, bytes(frames).length))
+                    .isEqualTo(message().stream().readAllBytes());
+            return frames;
+        }
+
+        private WatchMessage message() {
+            return WatchMessage.of(new byte[0], responses.getLast());
+        }
+
+        private static byte[] bytes(DirectConnection.Frames frames) {
+            var out = new ByteArrayOutputStream();
+            frames.before().forEach(out::writeBytes);
+            out.write(frames.bytes(), 0, frames.length());
+            return out.toByteArray();
+        }
+    }
+
+    /// Two who watch everything.
+    private List<Client> told(Changes changes) throws IOException {
+        var ring = new EventRing(changes.revision() - 1);
+        var hub = new WatchHub(ring, past, WatchLimits.DEFAULTS, new WatchCounters());
+        var clients = List.of(new Client(), new Client());
+        for (var client : clients) {
+            hub.create(hub.open(client, 0), WatchSpec.of(KeyRange.of(ALL, ALL)));
+        }
+        ring.append(changes);
+        assertThat(hub.dispatch(hub.newest(), Long.MAX_VALUE)).isTrue();
+        return clients;
+    }
+
+    /// Bytes that belong to one of them alone.
+    private static int own(DirectConnection.Frames one, DirectConnection.Frames other) {
+        Set<byte[]> shared = Collections.newSetFromMap(new IdentityHashMap<>());
+        shared.addAll(other.before());
+        return one.contentBytes()
+                - one.before().stream()
+                        .filter(shared::contains)
+                        .mapToInt(array -> array.length)
+                        .sum();
+    }
+
+    @Test
+    void aLargeValueIsInMemoryOnceHoweverManyAreSentIt() throws Exception {
+        var changes = past.put("k", "v".repeat(1 << 20));
+        var clients = told(changes);
+        var first = clients.getFirst().framed();
+        var value = changes.events().getFirst().kv().encoded();
+        assertThat(first.before()).anySatisfy(array -> assertThat(array).isSameAs(value));
+        assertThat(own(first, clients.getLast().framed())).isLessThan(100);
+    }
+
+    @Test
+    void soAreManySmallOnes() throws Exception {
+        var many = IntStream.range(0, 10_000).mapToObj(i -> new Op("k" + i, "v".repeat(100)));
+        var clients = told(past.apply(many.toArray(Op[]::new)));
+        var first = clients.getFirst().framed();
+        assertThat(first.contentBytes()).isGreaterThan(1_000_000);
+        assertThat(own(first, clients.getLast().framed())).isLessThan(20_000);
+    }
+
+    @Test
+    void smallOnesAreOneArrayWithWhatBelongsToTheirWatcher() throws Exception {
+        assertThat(told(past.put("k", "v")).getFirst().framed().before()).isEmpty();
+    }
+}

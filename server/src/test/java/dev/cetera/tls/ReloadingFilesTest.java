@@ -1,0 +1,50 @@
+package dev.cetera.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.logs.LogLines;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReloadingFilesTest {
+    @TempDir
+    Path directory;
+
+    /// What the file holds; null while it can't be read.
+    private @Nullable String content = "old";
+
+    private long nanos;
+
+    private String read() throws TlsException {
+        var found = content;
+        if (found == null) {
+            throw new TlsException("permission denied");
+        }
+        return found;
+    }
+
+    @Test
+    void aChangeThatCantBeReadAtFirstIsReadLaterThoughTheFileStaysAsItIs() throws Exception {
+        var file = Files.writeString(directory.resolve("server.key"), "old");
+        var reloadingFiles = new ReloadingFiles<>(List.of(file.toString()), this::read, () -> nanos);
+        assertThat(reloadingFiles.now()).isEqualTo("old");
+
+        try (var log = new LogLines("pkg/transport")) {
+            var _ = Files.writeString(file, "of another length");
+            content = null;
+            assertThat(reloadingFiles.now()).isEqualTo("old");
+            nanos += ReloadingFiles.RETRY_NANOS;
+            assertThat(reloadingFiles.now()).isEqualTo("old");
+            assertThat(log.lines).as("said once").hasSize(1);
+
+            content = "new";
+            assertThat(reloadingFiles.now()).as("not with every connection").isEqualTo("old");
+            nanos += ReloadingFiles.RETRY_NANOS;
+            assertThat(reloadingFiles.now()).isEqualTo("new");
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package dev.cetera.apply;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AuthDisableResponse;
+import dev.cetera.api.etcdserverpb.AuthEnableResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleAddResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleDeleteResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleListResponse;
+import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionResponse;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddResponse;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordResponse;
+import dev.cetera.api.etcdserverpb.AuthUserDeleteResponse;
+import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleResponse;
+import dev.cetera.api.etcdserverpb.AuthUserListResponse;
+import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleResponse;
+import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.InternalAuthenticateRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.auth.AuthStore;
+import dev.cetera.auth.GoText;
+import dev.cetera.auth.PasswordHasher;
+import dev.cetera.mvcc.Outcome;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What the log asks of users and roles. Confined to the applier.
+final class AuthApplier {
+    /// In the place of a hash: no password fits it, on no member. Not even the empty one, which members of etcd 3.4
+    /// propose for a user that is to have none.
+    private static final ByteString NO_PASSWORD = ByteString.EMPTY;
+
+    private final AuthStore authStore;
+    private final PasswordHasher passwordHasher;
+
+    AuthApplier(AuthStore authStore, PasswordHasher passwordHasher) {
+        this.authStore = authStore;
+        this.passwordHasher = passwordHasher;
+    }
+
+    /// What comes of a request; null when it is about something else.
+    ///
+    /// @param index of its entry, which becomes part of a token
+    @Nullable
+    Outcome<? extends Message> apply(InternalRaftRequest request, long index) {
+        if (request.hasAuthenticate()) {
+            return authenticate(request.getAuthenticate(), index);
+        }
+        if (request.hasAuthEnable()) {
+            return outcome(authStore.enable(), AuthEnableResponse.getDefaultInstance());
+        }
+        if (request.hasAuthDisable()) {
+            authStore.disable();
+            return new Outcome.Done<>(AuthDisableResponse.getDefaultInstance());
+        }
+        var outcome = users(request);
+        return outcome != null ? outcome : roles(request);
+    }
+
+    private @Nullable Outcome<? extends Message> users(InternalRaftRequest request) {
+        if (request.hasAuthUserAdd()) {
+            return add(request.getAuthUserAdd());
+        }
+        if (request.hasAuthUserDelete()) {
+            var refusal = authStore.deleteUser(request.getAuthUserDelete().getName());
+            return outcome(refusal, AuthUserDeleteResponse.getDefaultInstance());
+        }
+        if (request.hasAuthUserChangePassword()) {
+            return changePassword(request.getAuthUserChangePassword());
+        }
+        if (request.hasAuthUserGrantRole()) {
+            var grant = request.getAuthUserGrantRole();
+            return outcome(
+                    authStore.grantRole(grant.getUser(), grant.getRole()),
+                    AuthUserGrantRoleResponse.getDefaultInstance());
+        }
+        if (request.hasAuthUserRevokeRole()) {
+            var revoke = request.getAuthUserRevokeRole();
+            return outcome(
+                    authStore.revokeRole(revoke.getName(), revoke.getRole()),
+                    AuthUserRevokeRoleResponse.getDefaultInstance());
+        }
+        if (request.hasAuthUserGet()) {
+            var roles = authStore.rolesOf(request.getAuthUserGet().getName());
+            return roles == null
+                    ? new Outcome.Refused<>(Refusal.USER_NOT_FOUND)
+                    : new Outcome.Done<>(AuthUserGetResponse.newBuilder()
+                            .addAllRoles(shown(roles))
+                            .build());
+        }
+        if (request.hasAuthUserList()) {
+            return new Outcome.Done<>(AuthUserListResponse.newBuilder()
+                    .addAllUsers(shown(authStore.userNames()))
+                    .build());
+        }
+        return null;
+    }
+
+    private @Nullable Outcome<? extends Message> roles(InternalRaftRequest request) {
+        if (request.hasAuthRoleAdd()) {
+            var refusal = authStore.addRole(request.getAuthRoleAdd().getName());
+            return outcome(refusal, AuthRoleAddResponse.getDefaultInstance());
+        }
+        if (request.hasAuthRoleDelete()) {
+            var refusal = authStore.deleteRole(request.getAuthRoleDelete().getRole());
+            return outcome(refusal, AuthRoleDeleteResponse.getDefaultInstance());
+        }
+        if (request.hasAuthRoleGrantPermission()) {
+            return grant(request.getAuthRoleGrantPermission());
+        }
+        if (request.hasAuthRoleRevokePermission()) {
+            var revoke = request.getAuthRoleRevokePermission();
+            return outcome(
+                    authStore.revokePermission(revoke.getRole(), revoke.getKey(), revoke.getRangeEnd()),
+                    AuthRoleRevokePermissionResponse.getDefaultInstance());
+        }
+        if (request.hasAuthRoleGet()) {
+            var permissions = authStore.permissionsOf(request.getAuthRoleGet().getRole());
+            return permissions == null
+                    ? new Outcome.Refused<>(Refusal.ROLE_NOT_FOUND)
+                    : new Outcome.Done<>(AuthRoleGetResponse.newBuilder()
+                            .addAllPerm(permissions)
+                            .build());
+        }
+        if (request.hasAuthRoleList()) {
+            return new Outcome.Done<>(AuthRoleListResponse.newBuilder()
+                    .addAllRoles(shown(authStore.roleNames()))
+                    .build());
+        }
+        return null;
+    }
+
+    private static List<String> shown(List<String> names) {
+        return names.stream().map(GoText::shown).toList();
+    }
+
+    private static <T extends Message> Outcome<T> outcome(@Nullable Refusal refusal, T response) {
+        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(response);
+    }
+
+    /// With tokens that are kept, all members give the same: what the proposer drew, and the entry's index.
+    private Outcome<AuthenticateResponse> authenticate(InternalAuthenticateRequest request, long index) {
+        var drawn = request.getSimpleToken();
+        var token = drawn.isEmpty() ? "" : drawn + "." + Long.toUnsignedString(index);
+        return outcome(
+                authStore.authenticate(request.getName(), token),
+                AuthenticateResponse.newBuilder().setToken(token).build());
+    }
+
+    private Outcome<AuthUserAddResponse> add(AuthUserAddRequest request) {
+        var refusal = authStore.refusesUser(request.getName());
+        if (refusal == null) {
+            var hash = request.getOptions().getNoPassword()
+                    ? NO_PASSWORD
+                    : hash(request.getPassword(), request.getHashedPassword());
+            refusal = authStore.addUser(request.getName(), hash);
+        }
+        return outcome(refusal, AuthUserAddResponse.getDefaultInstance());
+    }
+
+    private Outcome<AuthUserChangePasswordResponse> changePassword(AuthUserChangePasswordRequest request) {
+        var refusal = authStore.rolesOf(request.getName()) == null ? Refusal.USER_NOT_FOUND : null;
+        if (refusal == null) {
+            var hash = hash(request.getPassword(), request.getHashedPassword());
+            refusal = authStore.changePassword(request.getName(), hash);
+        }
+        return outcome(refusal, AuthUserChangePasswordResponse.getDefaultInstance());
+    }
+
+    /// Members of etcd 3.3 propose passwords as they are, and each member hashes for itself.
+    private ByteString hash(String password, String hashed) {
+        if (hashed.isEmpty()) {
+            return passwordHasher.hash(password);
+        }
+        try {
+            return ByteString.copyFrom(Base64.getDecoder().decode(hashed));
+        } catch (IllegalArgumentException _) {
+            return NO_PASSWORD;
+        }
+    }
+
+    private Outcome<AuthRoleGrantPermissionResponse> grant(AuthRoleGrantPermissionRequest request) {
+        return outcome(
+                authStore.grantPermission(request.getName(), request.hasPerm() ? request.getPerm() : null),
+                AuthRoleGrantPermissionResponse.getDefaultInstance());
+    }
+}

@@ -1,0 +1,111 @@
+package dev.cetera.apply;
+
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest.SortOrder;
+import dev.cetera.api.etcdserverpb.RangeRequest.SortTarget;
+import dev.cetera.mvcc.RangeSummary;
+import dev.cetera.schema.KeyValue;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// What a range request keeps of the key-values that it meets: those that its filters let through, in its order,
+/// as many as its limit allows. It holds one more than that at most, and ends early when there is no room for them. A
+/// sort target without an order sorts only what the limit lets through in key order, as in etcd. Confined.
+final class RangeCollector implements Predicate<KeyValue> {
+    private final RangeRequest request;
+    private final long limit;
+    private final ResponseMemoryBudget.Reservation reservation;
+    private final @Nullable Predicate<KeyValue> filter;
+    /// Everything has to be met before it is known what comes first.
+    private final boolean ranks;
+    private final Comparator<KeyValue> order;
+    /// The last one of those that come first is at the head, when everything has to be met.
+    private final Queue<KeyValue> kept;
+    private boolean more;
+
+    /// @param reservation for the key-values of the answer
+    RangeCollector(RangeRequest request, ResponseMemoryBudget.Reservation reservation) {
+        this.request = request;
+        this.limit = request.getLimit() <= 0 ? Long.MAX_VALUE : request.getLimit();
+        this.reservation = reservation;
+        this.filter = filter(request);
+        this.ranks =
+                !RangeExecutor.isInKeyOrder(request) && (request.getSortOrder() != SortOrder.NONE || filter != null);
+        this.order = order(request);
+        this.kept = ranks ? new PriorityQueue<>(order.reversed()) : new ArrayDeque<>();
+    }
+
+    /// How many key-values it has to be shown, 0 for all. One more than asked for tells whether there is more.
+    long fetches() {
+        return ranks || filter != null || limit == Long.MAX_VALUE ? 0 : limit + 1;
+    }
+
+    /// Takes the next one, in key order. False when no other one can matter.
+    @Override
+    public boolean test(KeyValue met) {
+        if (filter != null && !filter.test(met)) {
+            return true;
+        }
+        var kv = request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE ? met.withoutValue() : met;
+        if (ranks && kept.size() == limit && !makesWay(kv)) {
+            return true;
+        }
+        return reservation.admits(kv) && kept.add(kv) && (ranks || kept.size() <= limit);
+    }
+
+    /// Drops the last one of those that are kept, if this one comes before it.
+    private boolean makesWay(KeyValue kv) {
+        more = true;
+        boolean before = order.compare(kv, kept.element()) < 0;
+        if (before) {
+            reservation.drops(kept.remove());
+        }
+        return before;
+    }
+
+    /// The answer, once all have been met.
+    RangeExecutor.Ranged ranged(RangeSummary rangeSummary) {
+        var kvs = new ArrayList<>(kept);
+        if (!RangeExecutor.isInKeyOrder(request)) {
+            kvs.sort(order);
+        }
+        boolean cut = kvs.size() > limit;
+        var first = cut ? kvs.subList(0, (int) limit) : kvs;
+        if (request.getKeysOnly() && request.getSortTarget() == SortTarget.VALUE) {
+            first = first.stream().map(KeyValue::withoutValue).toList();
+        }
+        return new RangeExecutor.Ranged(first, more || cut, rangeSummary.count(), rangeSummary.revision());
+    }
+
+    /// Equals stay in key order.
+    private static Comparator<KeyValue> order(RangeRequest request) {
+        Comparator<KeyValue> order = switch (request.getSortTarget()) {
+            case VERSION -> Comparator.comparingLong(KeyValue::version);
+            case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
+            case MOD -> Comparator.comparingLong(KeyValue::modRevision);
+            case VALUE -> KeyValue::compareValue;
+            case KEY, UNRECOGNIZED -> KeyValue::compareKey;
+        };
+        return (request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order)
+                .thenComparing(KeyValue::compareKey);
+    }
+
+    static @Nullable Predicate<KeyValue> filter(RangeRequest request) {
+        long minMod = request.getMinModRevision();
+        long maxMod = request.getMaxModRevision();
+        long minCreate = request.getMinCreateRevision();
+        long maxCreate = request.getMaxCreateRevision();
+        if (minMod == 0 && maxMod == 0 && minCreate == 0 && maxCreate == 0) {
+            return null;
+        }
+        return kv -> (maxMod == 0 || kv.modRevision() <= maxMod)
+                && (minMod == 0 || kv.modRevision() >= minMod)
+                && (maxCreate == 0 || kv.createRevision() <= maxCreate)
+                && (minCreate == 0 || kv.createRevision() >= minCreate);
+    }
+}

@@ -1,0 +1,133 @@
+package dev.cetera.apply;
+
+import dev.cetera.schema.KeyValue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// A share of the heap for answers that are made as a whole: sorted lists, and what transactions and deletions
+/// read. Together they never take more, however many clients ask, and however slowly these read; an answer for
+/// which nothing is left is not made. Shared.
+public final class ResponseMemoryBudget {
+    /// An answer of up to so many bytes needs none of it, as a rule; see [StateLimits#freeAnswerBytes].
+    public static final long FREE_BYTES = 256 * 1024;
+
+    /// Taken at a time, since all who make answers meet here.
+    private static final long STEP_BYTES = 64 * 1024;
+
+    /// Of one answer: a message can't be longer than an int tells, and has more in it than key-values.
+    private static final long MOST_BYTES = Integer.MAX_VALUE - (64L << 20);
+
+    /// What the heap needs for a key-value beside its bytes.
+    private static final long OBJECT_BYTES = 48;
+
+    private final long bytes;
+    private final long freeBytes;
+    private final AtomicLong taken = new AtomicLong();
+
+    public ResponseMemoryBudget(long bytes) {
+        this(bytes, FREE_BYTES);
+    }
+
+    private ResponseMemoryBudget(long bytes, long freeBytes) {
+        this.bytes = bytes;
+        this.freeBytes = freeBytes;
+    }
+
+    /// A share of what the JVM may use.
+    public static ResponseMemoryBudget ofHeap(double share) {
+        return ofHeap(share, FREE_BYTES);
+    }
+
+    /// As above.
+    ///
+    /// @param freeBytes of an answer that needs none of it
+    static ResponseMemoryBudget ofHeap(double share, long freeBytes) {
+        return new ResponseMemoryBudget((long) (Runtime.getRuntime().maxMemory() * share), freeBytes);
+    }
+
+    /// Takes so many bytes until they are given back. False when they are not there; nothing can always be had.
+    public boolean tryTake(long some) {
+        if (some == 0 || taken.addAndGet(some) <= bytes) {
+            return true;
+        }
+        taken.addAndGet(-some);
+        return false;
+    }
+
+    public void giveBack(long some) {
+        taken.addAndGet(-some);
+    }
+
+    /// An answer of up to so many bytes needs none of it.
+    public long freeBytes() {
+        return freeBytes;
+    }
+
+    /// Bytes that were taken and not given back.
+    public long taken() {
+        return taken.get();
+    }
+
+    /// For one answer.
+    ///
+    /// @param copies how often its bytes are there when it is sent
+    public Reservation share(int copies) {
+        return new Reservation(copies);
+    }
+
+    /// What one answer takes while it grows. Confined to whoever makes it, and then to whoever sends it.
+    public final class Reservation implements AutoCloseable {
+        private final int copies;
+        private long used;
+        private long allowed = freeBytes;
+        private boolean exceeded;
+
+        private Reservation(int copies) {
+            this.copies = copies;
+        }
+
+        private static long bytes(KeyValue kv) {
+            return OBJECT_BYTES + kv.encoded().length;
+        }
+
+        /// Takes what one more key-value needs. False when that is not there, and from then on.
+        boolean admits(KeyValue kv) {
+            long more = bytes(kv);
+            if (!exceeded && used + more > allowed) {
+                long step = Math.max(STEP_BYTES, used + more - allowed);
+                exceeded = used + more > MOST_BYTES || !tryTake(step * copies);
+                allowed += exceeded ? 0 : step;
+            }
+            used += exceeded ? 0 : more;
+            return !exceeded;
+        }
+
+        /// A key-value is not needed after all.
+        void drops(KeyValue kv) {
+            used -= bytes(kv);
+        }
+
+        /// For another attempt at the same answer.
+        Reservation again() {
+            used = 0;
+            exceeded = false;
+            return this;
+        }
+
+        /// Whether the answer can't be made.
+        boolean isExceeded() {
+            return exceeded;
+        }
+
+        /// Whether it is so long that it takes of what all share.
+        public boolean isLong() {
+            return allowed > freeBytes;
+        }
+
+        /// The answer is gone.
+        @Override
+        public void close() {
+            giveBack((allowed - freeBytes) * copies);
+            allowed = freeBytes;
+        }
+    }
+}

@@ -1,0 +1,368 @@
+package dev.cetera.apply;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.ResponseOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.TxnResponse;
+import dev.cetera.lease.Lessor;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.RangeQuery;
+import dev.cetera.mvcc.RangeSummary;
+import dev.cetera.mvcc.View;
+import dev.cetera.mvcc.WriteTxn;
+import dev.cetera.schema.KeyValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Puts, deletions and transactions on the store and the leases. A transaction goes in three passes: all
+/// comparisons, nested ones too, against the state before it; then everything that could be refused; then the
+/// operations in order, which can't fail any more.
+///
+/// What a client reads along the way is bounded: an entry that no memory can answer would end every member, and
+/// again at each start. Which of them can depends on their memory, so what is changed never does.
+final class TxnApplier {
+    /// Of an answer: what was read, and the message.
+    private static final int COPIES = 2;
+
+    private static final byte[] NO_BYTES = {};
+
+    private final Lessor lessor;
+    private final ResponseMemoryBudget budget;
+
+    /// @param budget for answers; without any, changes are made and the answer is not
+    TxnApplier(Lessor lessor, ResponseMemoryBudget budget) {
+        this.lessor = lessor;
+        this.budget = budget;
+    }
+
+    /// Which branch each transaction takes, decided before anything changes.
+    ///
+    /// @param ops    of the branch
+    /// @param nested in the order of the nested transactions among the operations
+    private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
+
+    /// A transaction of ranges alone, answered from one moment. Any thread may call it.
+    Outcome<TxnResponse> read(View view, TxnRequest request) throws IOException {
+        var path = decide(view::range, request);
+        if (view.isOvertaken()) {
+            // What was to be compared may have been gone.
+            return new Outcome.Refused<>(Refusal.COMPACTED);
+        }
+        var refusal = checkRanges(path, view.revision(), view.compactRevision());
+        if (refusal != null) {
+            return new Outcome.Refused<>(refusal);
+        }
+        var response = TxnResponse.newBuilder().setSucceeded(path.succeeded()).setHeader(header(view.revision()));
+        try (var reservation = budget.share(COPIES)) {
+            for (var op : path.ops()) {
+                switch (RangeExecutor.range(view::range, op.getRequestRange(), reservation)) {
+                    case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
+                        return new Outcome.Refused<>(why);
+                    }
+                    case Outcome.Done<RangeExecutor.Ranged>(var found) ->
+                        response.addResponses(ResponseOp.newBuilder().setResponseRange(response(found)));
+                }
+            }
+        }
+        return new Outcome.Done<>(response.build());
+    }
+
+    /// Why a transaction would be refused for its ranges, were it applied at this moment; null where nothing or
+    /// something else would refuse it. Any thread may call it.
+    @Nullable
+    Refusal refusesRanges(View view, TxnRequest request) throws IOException {
+        var path = decide(view::range, request);
+        return check(view::range, path) != null ? null : checkRanges(path, view.revision(), view.compactRevision());
+    }
+
+    Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request) throws IOException {
+        var path = decide(txn::range, request);
+        var refusal = check(txn::range, path);
+        if (refusal == null) {
+            refusal = checkRanges(path, before.revision(), before.compactRevision());
+        }
+        if (refusal != null) {
+            return new Outcome.Refused<>(refusal);
+        }
+        try (var reservation = budget.share(COPIES)) {
+            var response = run(txn, path, reservation);
+            return reservation.isExceeded()
+                    ? new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE)
+                    : new Outcome.Done<>(
+                            response.setHeader(header(txn.revision())).build());
+        }
+    }
+
+    // ---- first pass: comparisons ----
+
+    private static Path decide(RangeExecutor.Source source, TxnRequest request) throws IOException {
+        boolean succeeded = true;
+        for (var compare : request.getCompareList()) {
+            if (!holds(source, compare)) {
+                succeeded = false;
+                break;
+            }
+        }
+        var ops = succeeded ? request.getSuccessList() : request.getFailureList();
+        var nested = new ArrayList<Path>();
+        for (var op : ops) {
+            if (op.hasRequestTxn()) {
+                nested.add(decide(source, op.getRequestTxn()));
+            }
+        }
+        return new Path(succeeded, ops, nested);
+    }
+
+    /// Every key of the range must satisfy it. A key that does not exist has zeros for numbers, but no value
+    /// to compare. For most of its numbers nothing is read from the file: almost every transaction compares some.
+    private static boolean holds(RangeExecutor.Source source, Compare compare) throws IOException {
+        var keyValues = RangeQuery.between(
+                compare.getKey().toByteArray(), compare.getRangeEnd().toByteArray());
+        var range = switch (compare.getTarget()) {
+            case VERSION, CREATE, MOD -> keyValues.numbersOnly();
+            case VALUE, LEASE, UNRECOGNIZED -> keyValues;
+        };
+        var met = new Object() {
+            boolean any;
+            boolean all = true;
+        };
+        var read = source.range(range, kv -> {
+            met.any = true;
+            met.all = holds(compare, kv);
+            return met.all;
+        });
+        if (read instanceof Outcome.Refused) {
+            return false;
+        }
+        return met.any ? met.all : compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, null);
+    }
+
+    private static boolean holds(Compare compare, @Nullable KeyValue kv) {
+        int order = switch (compare.getTarget()) {
+            case VALUE ->
+                ByteString.unsignedLexicographicalComparator()
+                        .compare(ByteString.copyFrom(kv == null ? NO_BYTES : kv.value()), compare.getValue());
+            case VERSION -> Long.compare(kv == null ? 0 : kv.version(), compare.getVersion());
+            case CREATE -> Long.compare(kv == null ? 0 : kv.createRevision(), compare.getCreateRevision());
+            case MOD -> Long.compare(kv == null ? 0 : kv.modRevision(), compare.getModRevision());
+            case LEASE -> Long.compare(kv == null ? 0 : kv.lease(), compare.getLease());
+            case UNRECOGNIZED -> 0;
+        };
+        return switch (compare.getResult()) {
+            case EQUAL -> order == 0;
+            case NOT_EQUAL -> order != 0;
+            case GREATER -> order > 0;
+            case LESS -> order < 0;
+            case UNRECOGNIZED -> true;
+        };
+    }
+
+    // ---- second pass: what could be refused ----
+
+    private @Nullable Refusal check(RangeExecutor.Source source, Path path) throws IOException {
+        int nested = 0;
+        for (var op : path.ops()) {
+            var refusal = switch (op.getRequestCase()) {
+                case REQUEST_PUT -> check(source, op.getRequestPut());
+                case REQUEST_TXN -> check(source, path.nested().get(nested++));
+                case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
+            };
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Refusal check(RangeExecutor.Source source, PutRequest put) throws IOException {
+        if ((put.getIgnoreValue() || put.getIgnoreLease()) && !exists(source, put.getKey())) {
+            return Refusal.KEY_NOT_FOUND;
+        }
+        return put.getLease() != 0 && !lessor.exists(put.getLease()) ? Refusal.LEASE_NOT_FOUND : null;
+    }
+
+    private static boolean exists(RangeExecutor.Source source, ByteString key) throws IOException {
+        var query = RangeQuery.one(key.toByteArray()).countOnly();
+        return source.range(query, _ -> true) instanceof Outcome.Done<RangeSummary>(var rangeSummary)
+                && rangeSummary.count() > 0;
+    }
+
+    /// Against the state before the transaction: its own revision still counts as the future.
+    private static @Nullable Refusal checkRanges(Path path, long revision, long compactRevision) {
+        int nested = 0;
+        for (var op : path.ops()) {
+            Refusal refusal = null;
+            if (op.hasRequestTxn()) {
+                refusal = checkRanges(path.nested().get(nested++), revision, compactRevision);
+            } else if (op.hasRequestRange() && op.getRequestRange().getRevision() != 0) {
+                long asked = op.getRequestRange().getRevision();
+                if (asked > revision) {
+                    refusal = Refusal.FUTURE_REVISION;
+                } else if (asked < compactRevision) {
+                    refusal = Refusal.COMPACTED;
+                }
+            }
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    // ---- third pass: the operations ----
+
+    private TxnResponse.Builder run(WriteTxn txn, Path path, ResponseMemoryBudget.Reservation reservation)
+            throws IOException {
+        var response = TxnResponse.newBuilder().setSucceeded(path.succeeded());
+        int nested = 0;
+        for (var op : path.ops()) {
+            var result = ResponseOp.newBuilder();
+            switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> result.setResponseRange(range(txn, op.getRequestRange(), reservation));
+                case REQUEST_PUT -> result.setResponsePut(checkedPut(txn, op.getRequestPut(), reservation::admits));
+                case REQUEST_DELETE_RANGE ->
+                    result.setResponseDeleteRange(delete(txn, op.getRequestDeleteRange(), reservation));
+                case REQUEST_TXN ->
+                    result.setResponseTxn(run(txn, path.nested().get(nested++), reservation)
+                            .setHeader(ResponseHeader.getDefaultInstance()));
+                case REQUEST_NOT_SET -> {}
+            }
+            response.addResponses(result);
+        }
+        return response;
+    }
+
+    private static RangeResponse range(WriteTxn txn, RangeRequest request, ResponseMemoryBudget.Reservation reservation)
+            throws IOException {
+        if (reservation.isExceeded()) {
+            return RangeResponse.getDefaultInstance();
+        }
+        return switch (RangeExecutor.range(txn::range, request, reservation)) {
+            case Outcome.Done<RangeExecutor.Ranged>(var found) -> response(found);
+            case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
+                if (why != Refusal.ANSWER_TOO_LARGE) {
+                    throw new IllegalStateException("a range that was checked is refused: " + why);
+                }
+                yield RangeResponse.getDefaultInstance();
+            }
+        };
+    }
+
+    Outcome<PutResponse> put(WriteTxn txn, PutRequest put) throws IOException {
+        // Other than in a transaction, etcd asks for the lease first.
+        if (put.getLease() != 0 && !lessor.exists(put.getLease())) {
+            return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
+        }
+        var refusal = check(txn::range, put);
+        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(checkedPut(txn, put, _ -> true));
+    }
+
+    /// @param admitted whether there is room for what was there before, if the client wants to know it
+    private PutResponse checkedPut(WriteTxn txn, PutRequest put, Predicate<KeyValue> admitted) throws IOException {
+        var key = put.getKey().toByteArray();
+        var before = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
+        if (before == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
+            // The transaction itself has deleted the key, by a range without an end: etcd lets that into the log, and
+            // ends over it, at each start again.
+            return PutResponse.newBuilder().setHeader(header(txn.revision())).build();
+        }
+        var value =
+                put.getIgnoreValue() ? existing(before).value() : put.getValue().toByteArray();
+        long lease = put.getIgnoreLease() ? existing(before).lease() : put.getLease();
+        boolean wasLeased = txn.put(key, value, lease);
+        if (lease != Lessor.NONE) {
+            // False only for a kept lease that was already missing when the store was restored: the key stays.
+            boolean _ = lessor.attach(lease, key);
+        } else if (wasLeased) {
+            lessor.detach(key);
+        }
+        var response = PutResponse.newBuilder().setHeader(header(txn.revision()));
+        if (put.getPrevKv() && before != null && admitted.test(before)) {
+            response.setPrevKv(message(before));
+        }
+        return response.build();
+    }
+
+    private static KeyValue existing(@Nullable KeyValue kv) {
+        if (kv == null) {
+            throw new IllegalStateException("a key that was checked is gone");
+        }
+        return kv;
+    }
+
+    Outcome<DeleteRangeResponse> delete(WriteTxn txn, DeleteRangeRequest request) throws IOException {
+        try (var reservation = budget.share(COPIES)) {
+            var response = delete(txn, request, reservation);
+            return reservation.isExceeded()
+                    ? new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE)
+                    : new Outcome.Done<>(response);
+        }
+    }
+
+    private DeleteRangeResponse delete(
+            WriteTxn txn, DeleteRangeRequest request, ResponseMemoryBudget.Reservation reservation) throws IOException {
+        var key = request.getKey().toByteArray();
+        var end = request.getRangeEnd().toByteArray();
+        var response = DeleteRangeResponse.newBuilder();
+        if (request.getPrevKv()) {
+            var _ = txn.range(RangeQuery.between(key, end), kv -> {
+                boolean admitted = reservation.admits(kv);
+                if (admitted) {
+                    response.addPrevKvs(message(kv));
+                }
+                return admitted;
+            });
+        }
+        var deleted = txn.deleteRange(key, end);
+        for (var gone : deleted) {
+            if (gone.leased()) {
+                lessor.detach(gone.key());
+            }
+        }
+        return response.setDeleted(deleted.size())
+                .setHeader(header(txn.revision()))
+                .build();
+    }
+
+    // ---- messages ----
+
+    static ResponseHeader header(long revision) {
+        return ResponseHeader.newBuilder().setRevision(revision).build();
+    }
+
+    private static RangeResponse response(RangeExecutor.Ranged found) {
+        var response = RangeResponse.newBuilder()
+                .setHeader(header(found.revision()))
+                .setMore(found.more())
+                .setCount(found.count());
+        for (var kv : found.kvs()) {
+            response.addKvs(message(kv));
+        }
+        return response.build();
+    }
+
+    /// Shares the value's bytes, which never change.
+    private static dev.cetera.api.mvccpb.KeyValue message(KeyValue kv) {
+        try {
+            var in = UnsafeByteOperations.unsafeWrap(kv.encoded()).newCodedInput();
+            in.enableAliasing(true);
+            return dev.cetera.api.mvccpb.KeyValue.parseFrom(in);
+        } catch (IOException damaged) {
+            throw new IllegalStateException("a stored key-value can't be read", damaged);
+        }
+    }
+}

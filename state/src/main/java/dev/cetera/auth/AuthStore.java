@@ -1,0 +1,439 @@
+package dev.cetera.auth;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.authpb.Role;
+import dev.cetera.api.authpb.User;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The users, the roles and whether anybody asks for them: replicated, and kept in three buckets.
+///
+/// Confined to the applier, except [#now], which reads one volatile field. Every change takes its turn in log
+/// order, raises the revision by one (only [#enable] leaves it), and is stored in the bytes that etcd 3.3
+/// would store, but for the salt of a password. A change that is refused changes nothing.
+public final class AuthStore {
+    /// Where rows are kept.
+    public enum Table {
+        /// `authEnabled` and `authRevision`.
+        SETTINGS,
+        /// User name to authpb.User.
+        USERS,
+        /// Role name to authpb.Role.
+        ROLES
+    }
+
+    /// Keeps rows.
+    @FunctionalInterface
+    public interface Rows {
+        /// Sets or deletes a row.
+        ///
+        /// @param value null deletes the row
+        void store(Table table, byte[] key, byte @Nullable [] value);
+    }
+
+    /// All rows, as they were kept.
+    ///
+    /// @param settings by name
+    /// @param users    encoded authpb.User
+    /// @param roles    encoded authpb.Role
+    public record Stored(Map<String, byte[]> settings, List<byte[]> users, List<byte[]> roles) {}
+
+    private static final String ENABLED = "authEnabled";
+    private static final String REVISION = "authRevision";
+    private static final byte[] YES = {1};
+    private static final byte[] NO = {0};
+
+    /// Names are keys of the backend file, and it takes none that is longer.
+    private static final int MAX_NAME_BYTES = 32768;
+
+    private final Rows rows;
+    private final TokenListener tokenListener;
+    private Map<String, User> users = Map.of();
+    private Map<String, Role> roles = Map.of();
+    private boolean enabled;
+    private long revision;
+    private volatile AuthSnapshot now;
+
+    private AuthStore(Rows rows, TokenListener tokenListener, Loaded loaded) {
+        this.rows = rows;
+        this.tokenListener = tokenListener;
+        this.now = take(loaded);
+    }
+
+    /// What was kept, read.
+    public record Loaded(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {}
+
+    /// Reads what was kept.
+    ///
+    /// @throws InvalidProtocolBufferException when a row can't be read
+    public static Loaded read(Stored stored) throws InvalidProtocolBufferException {
+        var users = new HashMap<String, User>();
+        for (var row : stored.users()) {
+            var user = GoText.read(User.newBuilder(), ByteString.copyFrom(row)).build();
+            users.put(GoText.of(user.getName()), user);
+        }
+        var roles = new HashMap<String, Role>();
+        for (var row : stored.roles()) {
+            var role = Role.parseFrom(row);
+            roles.put(GoText.of(role.getName()), role);
+        }
+        var flag = stored.settings().get(ENABLED);
+        var number = stored.settings().get(REVISION);
+        return new Loaded(
+                flag != null && Arrays.equals(flag, YES),
+                number != null && number.length >= Long.BYTES
+                        ? ByteBuffer.wrap(number).getLong()
+                        : 0,
+                users,
+                roles);
+    }
+
+    /// The accounts that were kept. Those of a new database get their first revision stored.
+    public static AuthStore restore(Loaded loaded, Rows rows, TokenListener tokenListener) {
+        var authStore = new AuthStore(rows, tokenListener, loaded);
+        if (authStore.revision == 0) {
+            authStore.changed();
+        }
+        tokenListener.restart(authStore.enabled);
+        return authStore;
+    }
+
+    /// Forgets what was, and takes what another member has kept.
+    public void replaceBy(Loaded loaded) {
+        now = take(loaded);
+        tokenListener.restart(enabled);
+    }
+
+    private AuthSnapshot take(Loaded loaded) {
+        users = loaded.users();
+        roles = loaded.roles();
+        enabled = loaded.enabled();
+        revision = loaded.revision();
+        return new AuthSnapshot(enabled, revision, users, roles);
+    }
+
+    /// This moment.
+    public AuthSnapshot now() {
+        return now;
+    }
+
+    // ---- on and off ----
+
+    /// Turns access control on. Needs a user root with the role root, which need not exist.
+    public @Nullable Refusal enable() {
+        if (enabled) {
+            return null;
+        }
+        var root = users.get(AuthInfo.ROOT);
+        if (root == null) {
+            return Refusal.ROOT_USER_MISSING;
+        }
+        if (!AuthSnapshot.isRoot(root)) {
+            return Refusal.ROOT_ROLE_MISSING;
+        }
+        enabled = true;
+        rows.store(Table.SETTINGS, bytes(ENABLED), YES);
+        now = new AuthSnapshot(true, revision, users, roles);
+        tokenListener.enabled();
+        return null;
+    }
+
+    public void disable() {
+        if (enabled) {
+            enabled = false;
+            rows.store(Table.SETTINGS, bytes(ENABLED), NO);
+            changed();
+            tokenListener.disabled();
+        }
+    }
+
+    // ---- names ----
+
+    /// Whether neither a user nor a role can have this name.
+    public static boolean isTooLong(String name) {
+        return bytes(name).length > MAX_NAME_BYTES;
+    }
+
+    // ---- users ----
+
+    /// Whether a user of this name could be made.
+    public @Nullable Refusal refusesUser(String name) {
+        if (name.isEmpty()) {
+            return Refusal.USER_EMPTY;
+        }
+        if (isTooLong(name)) {
+            return Refusal.REQUEST_TOO_LARGE;
+        }
+        return users.containsKey(name) ? Refusal.USER_EXISTS : null;
+    }
+
+    /// Makes a user without roles.
+    ///
+    /// @param hash of the password
+    public @Nullable Refusal addUser(String name, ByteString hash) {
+        var refusal = refusesUser(name);
+        if (refusal != null) {
+            return refusal;
+        }
+        put(User.newBuilder().setName(GoText.bytes(name)).setPassword(hash).build());
+        changed();
+        return null;
+    }
+
+    public @Nullable Refusal deleteUser(String name) {
+        if (enabled && name.equals(AuthInfo.ROOT)) {
+            return Refusal.INVALID_AUTH_MANAGEMENT;
+        }
+        if (!users.containsKey(name)) {
+            return Refusal.USER_NOT_FOUND;
+        }
+        var rest = new HashMap<>(users);
+        rest.remove(name);
+        users = rest;
+        rows.store(Table.USERS, bytes(name), null);
+        changed();
+        tokenListener.ended(name);
+        return null;
+    }
+
+    /// Gives a user another password, and ends its sessions.
+    ///
+    /// @param hash of the new password
+    public @Nullable Refusal changePassword(String name, ByteString hash) {
+        var user = users.get(name);
+        if (user == null) {
+            return Refusal.USER_NOT_FOUND;
+        }
+        put(withRoles(user, user.getRolesList()).toBuilder().setPassword(hash).build());
+        changed();
+        tokenListener.ended(name);
+        return null;
+    }
+
+    /// A role that the user has already is no refusal, and no change.
+    public @Nullable Refusal grantRole(String name, String role) {
+        var user = users.get(name);
+        if (user == null) {
+            return Refusal.USER_NOT_FOUND;
+        }
+        if (!role.equals(AuthInfo.ROOT) && !roles.containsKey(role)) {
+            return Refusal.ROLE_NOT_FOUND;
+        }
+        if (user.getRolesList().contains(role)) {
+            return null;
+        }
+        var more = new ArrayList<>(user.getRolesList());
+        more.add(role);
+        more.sort(AuthSnapshot::compareNames);
+        put(withRoles(user, more));
+        changed();
+        return null;
+    }
+
+    public @Nullable Refusal revokeRole(String name, String role) {
+        if (enabled && name.equals(AuthInfo.ROOT) && role.equals(AuthInfo.ROOT)) {
+            return Refusal.INVALID_AUTH_MANAGEMENT;
+        }
+        var user = users.get(name);
+        if (user == null) {
+            return Refusal.USER_NOT_FOUND;
+        }
+        if (!user.getRolesList().contains(role)) {
+            return Refusal.ROLE_NOT_GRANTED;
+        }
+        put(without(user, role));
+        changed();
+        return null;
+    }
+
+    /// As etcd 3.3 writes a user: what later releases know of it beyond this is dropped.
+    private static User withRoles(User user, List<String> roles) {
+        return User.newBuilder()
+                .setName(user.getName())
+                .setPassword(user.getPassword())
+                .addAllRoles(roles)
+                .build();
+    }
+
+    private static User without(User user, String role) {
+        return withRoles(
+                user,
+                user.getRolesList().stream().filter(each -> !each.equals(role)).toList());
+    }
+
+    // ---- roles ----
+
+    public @Nullable Refusal addRole(String name) {
+        if (name.isEmpty()) {
+            return Refusal.ROLE_EMPTY;
+        }
+        if (isTooLong(name)) {
+            return Refusal.REQUEST_TOO_LARGE;
+        }
+        if (roles.containsKey(name)) {
+            return Refusal.ROLE_EXISTS;
+        }
+        put(Role.newBuilder().setName(GoText.bytes(name)).build());
+        changed();
+        return null;
+    }
+
+    /// Deletes a role, and takes it from all who have it.
+    public @Nullable Refusal deleteRole(String name) {
+        if (enabled && name.equals(AuthInfo.ROOT)) {
+            return Refusal.INVALID_AUTH_MANAGEMENT;
+        }
+        if (!roles.containsKey(name)) {
+            return Refusal.ROLE_NOT_FOUND;
+        }
+        var rest = new HashMap<>(roles);
+        rest.remove(name);
+        roles = rest;
+        rows.store(Table.ROLES, bytes(name), null);
+        for (var user : List.copyOf(users.values())) {
+            if (user.getRolesList().contains(name)) {
+                put(without(user, name));
+            }
+        }
+        changed();
+        return null;
+    }
+
+    /// Whether a permission is for no key at all: it has none, or an end that is not behind it.
+    public static boolean isWithoutKeys(Permission permission) {
+        var spans = new KeyRangeSet.Builder();
+        spans.add(permission.getKey().toByteArray(), permission.getRangeEnd().toByteArray());
+        return spans.build().isEmpty();
+    }
+
+    /// Grants a range of keys, or another kind of right to one that was granted before.
+    public @Nullable Refusal grantPermission(String name, @Nullable Permission permission) {
+        if (permission == null) {
+            return Refusal.PERMISSION_NOT_GIVEN;
+        }
+        var role = roles.get(name);
+        if (role == null) {
+            return Refusal.ROLE_NOT_FOUND;
+        }
+        var permissions = new ArrayList<>(role.getKeyPermissionList());
+        PermissionOrder.put(permissions, permission);
+        put(role.toBuilder()
+                .clearKeyPermission()
+                .addAllKeyPermission(permissions)
+                .build());
+        changed();
+        return null;
+    }
+
+    /// Takes back a range of keys that was granted just like this.
+    public @Nullable Refusal revokePermission(String name, ByteString key, ByteString end) {
+        var role = roles.get(name);
+        if (role == null) {
+            return Refusal.ROLE_NOT_FOUND;
+        }
+        var rest = role.getKeyPermissionList().stream()
+                .filter(each ->
+                        !each.getKey().equals(key) || !each.getRangeEnd().equals(end))
+                .toList();
+        if (rest.size() == role.getKeyPermissionCount()) {
+            return Refusal.PERMISSION_NOT_GRANTED;
+        }
+        put(role.toBuilder().clearKeyPermission().addAllKeyPermission(rest).build());
+        changed();
+        return null;
+    }
+
+    // ---- tokens ----
+
+    /// A user whose password was found to be right gets a token.
+    ///
+    /// @param token empty where tokens are not kept
+    public @Nullable Refusal authenticate(String name, String token) {
+        if (!enabled) {
+            return Refusal.AUTH_NOT_ENABLED;
+        }
+        if (!users.containsKey(name)) {
+            return Refusal.AUTH_FAILED;
+        }
+        // What is no text can't be sent on as the name of who asks.
+        if (!token.isEmpty() && GoText.isText(name)) {
+            tokenListener.opened(token, name);
+        }
+        return null;
+    }
+
+    // ---- what is asked, in log order ----
+
+    /// The roles of a user; null when there is none of that name.
+    public @Nullable List<String> rolesOf(String user) {
+        var found = users.get(user);
+        return found == null ? null : found.getRolesList();
+    }
+
+    /// The permissions of a role; null when there is none of that name.
+    public @Nullable List<Permission> permissionsOf(String role) {
+        var found = roles.get(role);
+        return found == null ? null : found.getKeyPermissionList();
+    }
+
+    public List<String> userNames() {
+        return now.userNames();
+    }
+
+    public List<String> roleNames() {
+        return now.roleNames();
+    }
+
+    // ---- keeping ----
+
+    private void put(User user) {
+        var more = new HashMap<>(users);
+        more.put(GoText.of(user.getName()), user);
+        users = more;
+        rows.store(Table.USERS, user.getName().toByteArray(), encoded(user));
+    }
+
+    private static byte[] encoded(User user) {
+        if (user.getRolesList().stream().allMatch(GoText::isText)) {
+            return user.toByteArray();
+        }
+        var names = UnknownFieldSet.Field.newBuilder();
+        user.getRolesList().forEach(role -> names.addLengthDelimited(GoText.bytes(role)));
+        return user.toBuilder()
+                .clearRoles()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(User.ROLES_FIELD_NUMBER, names.build())
+                        .build())
+                .build()
+                .toByteArray();
+    }
+
+    private void put(Role role) {
+        var more = new HashMap<>(roles);
+        more.put(GoText.of(role.getName()), role);
+        roles = more;
+        rows.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
+    }
+
+    private void changed() {
+        revision++;
+        rows.store(
+                Table.SETTINGS,
+                bytes(REVISION),
+                ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
+        now = new AuthSnapshot(enabled, revision, users, roles);
+    }
+
+    private static byte[] bytes(String text) {
+        return GoText.bytes(text).toByteArray();
+    }
+}

@@ -1,0 +1,14 @@
+package dev.cetera.lease;
+
+import dev.cetera.api.Refusal;
+
+/// Answer to a request for a new lease.
+public sealed interface GrantResult {
+    /// The lease exists.
+    ///
+    /// @param ttlSeconds what was granted, at least the minimum
+    /// @param row        to be written to bucket `lease`
+    record Granted(long id, long ttlSeconds, LeaseRow row) implements GrantResult {}
+
+    record Refused(Refusal why) implements GrantResult {}
+}

@@ -1,6 +1,0 @@
-package dev.cetera.mvcc;
-
-/// A key that a deletion removed.
-///
-/// @param leased whether it was put with a lease
-public record Deleted(byte[] key, boolean leased) {}

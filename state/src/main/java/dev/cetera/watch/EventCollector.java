@@ -1,0 +1,83 @@
+package dev.cetera.watch;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Events on their way into one response. As no revision is divided, and previous values come on top of what has
+/// changed, there may be more of them than can be held: then none are kept. Confined.
+final class EventCollector {
+    /// What has become of them.
+    enum Status {
+        KEPT,
+        /// Others, or earlier revisions, have taken what there was: they may come later, by themselves.
+        POSTPONED,
+        /// One revision has more than a response may.
+        TOO_MUCH
+    }
+
+    private final List<EncodedEvent> events = new ArrayList<>();
+    private Status status = Status.KEPT;
+    private long firstRevision;
+    private long lastRevision;
+    private long bytes;
+    /// Of the budget.
+    private long taken;
+
+    /// Adds a change as a view shows it, while all of them come to no more than `most` bytes and the budget lasts.
+    ///
+    /// @return bytes that it takes beside the change itself
+    long add(Change change, EventFilter eventFilter, HistorySource historySource, long most, EventBudget eventBudget)
+            throws IOException {
+        if (status != Status.KEPT) {
+            return 0;
+        }
+        if (isEmpty()) {
+            firstRevision = change.revision();
+        }
+        lastRevision = change.revision();
+        var event = change.encoded(eventFilter, historySource);
+        bytes += event.size();
+        long own = eventFilter.previous() || event.size() < Events.SHARED_BYTES ? event.size() : 0;
+        if (bytes > most) {
+            drop(lastRevision == firstRevision ? Status.TOO_MUCH : Status.POSTPONED, eventBudget);
+        } else if (eventBudget.tryTake(own)) {
+            taken += own;
+            events.add(event);
+        } else {
+            drop(Status.POSTPONED, eventBudget);
+        }
+        return eventFilter.previous() ? event.size() : 0;
+    }
+
+    private void drop(Status why, EventBudget eventBudget) {
+        status = why;
+        events.clear();
+        eventBudget.giveBack(taken);
+        taken = 0;
+    }
+
+    /// Whether nothing has been added.
+    boolean isEmpty() {
+        return bytes == 0;
+    }
+
+    Status fate() {
+        return status;
+    }
+
+    /// The revision with which they became too long; [WatchStream#NOWHERE] when they are kept.
+    long tooLongAt() {
+        return status == Status.KEPT ? WatchStream.NOWHERE : lastRevision;
+    }
+
+    /// Gives away what there is, and begins anew.
+    Events take() {
+        var all = events.isEmpty() ? Events.NONE : new Events(events);
+        events.clear();
+        status = Status.KEPT;
+        bytes = 0;
+        taken = 0;
+        return all;
+    }
+}

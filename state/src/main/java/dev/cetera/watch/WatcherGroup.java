@@ -1,0 +1,65 @@
+package dev.cetera.watch;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// What is watched, apart from who watches it: all watchers that must be sent the same share one, so that
+/// matching and encoding are done once for all of them. Confined to the hub's thread, but for the range and
+/// view.
+final class WatcherGroup {
+    /// Comparable, because clients choose the ranges: many of one hash are found by their order.
+    record Key(KeyRange range, EventFilter view) implements Comparable<Key> {
+        private static final Comparator<Key> ORDER = Comparator.comparing(Key::range, RangeTree::compare)
+                .thenComparing(key -> key.range().isSingle())
+                .thenComparing(key -> key.view().puts())
+                .thenComparing(key -> key.view().deletes())
+                .thenComparing(key -> key.view().previous());
+
+        @Override
+        public int compareTo(Key other) {
+            return ORDER.compare(this, other);
+        }
+    }
+
+    final Key key;
+    /// Watchers of any place that refer to this.
+    int users;
+    /// Those in step; each knows its position, so that leaving costs nothing.
+    private final List<Watcher> inStep = new ArrayList<>();
+    /// Of the round at hand.
+    final EventCollector gathered = new EventCollector();
+
+    WatcherGroup(Key key) {
+        this.key = key;
+    }
+
+    KeyRange range() {
+        return key.range();
+    }
+
+    EventFilter view() {
+        return key.view();
+    }
+
+    void join(Watcher watcher) {
+        watcher.position = inStep.size();
+        inStep.add(watcher);
+    }
+
+    void leave(Watcher watcher) {
+        var last = inStep.removeLast();
+        if (last != watcher) {
+            inStep.set(watcher.position, last);
+            last.position = watcher.position;
+        }
+    }
+
+    int inStepCount() {
+        return inStep.size();
+    }
+
+    Watcher inStep(int position) {
+        return inStep.get(position);
+    }
+}

@@ -1,0 +1,385 @@
+package dev.cetera.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cetera.api.Refusal;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+final class LessorTest {
+    private static final long SECOND = 1_000_000_000L;
+    private static final long MIN_TTL = 2;
+
+    private final Lessor lessor = new Lessor(MIN_TTL);
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static List<String> texts(List<byte[]> keys) {
+        return keys.stream().map(key -> new String(key, StandardCharsets.UTF_8)).toList();
+    }
+
+    /// When no other renewal is waiting.
+    private RenewResult renew(long id, long nowNanos) {
+        return lessor.renew(id, nowNanos, Long.MAX_VALUE);
+    }
+
+    @Test
+    void theMinimumIsOneAndAHalfElectionTimeoutsInFullSeconds() {
+        assertThat(Lessor.minTtlSeconds(10, 100)).isEqualTo(2);
+        assertThat(Lessor.minTtlSeconds(7, 100)).isEqualTo(1);
+        assertThat(Lessor.minTtlSeconds(11, 100)).isEqualTo(2);
+        assertThat(Lessor.minTtlSeconds(50, 1000)).isEqualTo(75);
+    }
+
+    @Test
+    void aShortLeaseIsGrantedAsTheMinimum() {
+        for (long ttl : new long[] {2, 1, 0, -1, Long.MIN_VALUE}) {
+            var id = 100 - Math.max(ttl, -50);
+            assertThat(lessor.grant(id, ttl, 0))
+                    .isInstanceOfSatisfying(
+                            GrantResult.Granted.class,
+                            granted -> assertThat(granted.ttlSeconds()).isEqualTo(MIN_TTL));
+        }
+    }
+
+    @Test
+    void refusalsNameWhatIsWrong() {
+        assertThat(lessor.grant(7, 10, 0)).isInstanceOf(GrantResult.Granted.class);
+        assertThat(lessor.grant(7, 20, 0)).isEqualTo(new GrantResult.Refused(Refusal.LEASE_EXISTS));
+        assertThat(lessor.grant(8, Lessor.MAX_TTL_SECONDS + 1, 0))
+                .isEqualTo(new GrantResult.Refused(Refusal.LEASE_TTL_TOO_LARGE));
+        assertThat(lessor.grant(0, 10, 0)).isEqualTo(new GrantResult.Refused(Refusal.LEASE_NOT_FOUND));
+        assertThat(lessor.grant(9, Lessor.MAX_TTL_SECONDS, 0)).isInstanceOf(GrantResult.Granted.class);
+        assertThat(lessor.grant(-9, 10, 0)).isInstanceOf(GrantResult.Granted.class);
+        assertThat(lessor.revoke(1)).isNull();
+        assertThat(lessor.attach(1, bytes("k"))).isFalse();
+        assertThat(lessor.timeToLive(1, 0)).isEqualTo(new TimeToLive(1, -1, 0, List.of()));
+        assertThat(lessor.size()).isEqualTo(3);
+    }
+
+    @Test
+    void theRowIsEtcds() throws InvalidProtocolBufferException {
+        var id = Long.parseUnsignedLong("66f6a20559bc2a09", 16);
+        var row = ((GrantResult.Granted) lessor.grant(id, 600, 0)).row();
+        assertThat(HexFormat.of().formatHex(row.key())).isEqualTo("66f6a20559bc2a09");
+        assertThat(HexFormat.of().formatHex(row.value())).isEqualTo("0889d4f0cdd5c0a8fb6610d804");
+        assertThat(row.decode().getTTL()).isEqualTo(600);
+    }
+
+    @Test
+    void aKeyHasAtMostOneLease() {
+        lessor.grant(1, 10, 0);
+        lessor.grant(2, 10, 0);
+        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(Lessor.NONE);
+        lessor.attach(1, bytes("k"));
+        lessor.attach(2, bytes("k"));
+        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(2);
+        assertThat(lessor.revoke(1)).isEmpty();
+        lessor.detach(bytes("k"));
+        assertThat(lessor.leaseOf(bytes("k"))).isEqualTo(Lessor.NONE);
+        assertThat(lessor.revoke(2)).isEmpty();
+    }
+
+    @Test
+    void aRevocationNamesTheKeysInByteOrderAndForgettingEndsTheLease() {
+        lessor.grant(1, 10, 0);
+        for (var key : List.of("b", "a", "é", "ab", "\u007f")) {
+            lessor.attach(1, bytes(key));
+        }
+        assertThat(texts(Objects.requireNonNull(lessor.revoke(1)))).containsExactly("a", "ab", "b", "\u007f", "é");
+        assertThat(lessor.exists(1)).isTrue();
+        assertThat(lessor.forget(1)).isEqualTo(LeaseRow.key(1));
+        assertThat(lessor.exists(1)).isFalse();
+        assertThat(lessor.leaseOf(bytes("a"))).isEqualTo(Lessor.NONE);
+        assertThat(lessor.grant(1, 10, 0)).isInstanceOf(GrantResult.Granted.class);
+        assertThat(lessor.revoke(1)).isEmpty();
+    }
+
+    @Test
+    void onlyThePrimaryCountsDown() {
+        lessor.grant(1, 10, 0);
+        assertThat(renew(1, 0)).isEqualTo(new RenewResult.NotPrimary());
+        assertThat(lessor.expiredAt(Long.MAX_VALUE, 500)).isEmpty();
+        assertThat(lessor.timeToLive(1, 5).remainingSeconds()).isEqualTo(9_223_372_036L);
+
+        lessor.promote(0, SECOND);
+        assertThat(lessor.timeToLive(1, SECOND / 2).remainingSeconds()).isEqualTo(10);
+        assertThat(renew(1, 5 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
+        assertThat(lessor.timeToLive(1, 5 * SECOND).remainingSeconds()).isEqualTo(10);
+        assertThat(lessor.expiredAt(15 * SECOND - 1, 500)).isEmpty();
+        assertThat(lessor.expiredAt(15 * SECOND, 500)).containsExactly(1L);
+        assertThat(renew(2, 0)).isEqualTo(new RenewResult.NotFound());
+
+        lessor.demote();
+        assertThat(lessor.expiredAt(15 * SECOND, 500)).isEmpty();
+        assertThat(renew(1, 0)).isEqualTo(new RenewResult.NotPrimary());
+    }
+
+    @Test
+    void anExpiredLeaseIsNotRenewedButNamedUntilItIsRevoked() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 10, 0);
+        assertThat(renew(1, 10 * SECOND)).isEqualTo(new RenewResult.Expired());
+        assertThat(lessor.expiredAt(11 * SECOND, 500)).containsExactly(1L);
+        assertThat(lessor.expiredAt(12 * SECOND, 500)).containsExactly(1L);
+        assertThat(lessor.timeToLive(1, 12 * SECOND).remainingSeconds()).isEqualTo(-2);
+        lessor.forget(1);
+        assertThat(lessor.expiredAt(13 * SECOND, 500)).isEmpty();
+        assertThat(renew(1, 13 * SECOND)).isEqualTo(new RenewResult.NotFound());
+    }
+
+    @Test
+    void aRenewalThatCameInTimeMayCountLater() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 10, 0);
+        lessor.grant(2, 11, 0);
+        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(lessor.expiredAt(15 * SECOND, 1)).containsExactly(2L);
+        assertThat(renew(1, 15 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
+        assertThat(lessor.timeToLive(1, 15 * SECOND).remainingSeconds()).isEqualTo(10);
+        assertThat(lessor.hold(1, 15 * SECOND, 22 * SECOND)).isTrue();
+        assertThat(lessor.expiredAt(25 * SECOND, 500)).containsExactly(2L, 1L);
+    }
+
+    @Test
+    void aLeaseThatIsHeldIsNotSaidToHaveEnded() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 10, 0);
+        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(lessor.timeToLive(1, 12 * SECOND).remainingSeconds()).isEqualTo(0);
+        assertThat(lessor.timeToLive(1, 16 * SECOND).remainingSeconds()).isEqualTo(-6);
+    }
+
+    @Test
+    void renewalsThatNeverCountKeepNoLeaseAlive() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 10, 0);
+        for (long now = 0; now < 16 * SECOND; now += SECOND) {
+            assertThat(lessor.expiredAt(now, 500)).isEmpty();
+            assertThat(lessor.hold(1, now, now + 7 * SECOND)).isTrue();
+        }
+        assertThat(lessor.expiredAt(16 * SECOND, 500)).containsExactly(1L);
+        assertThat(renew(1, 16 * SECOND)).isEqualTo(new RenewResult.Expired());
+        lessor.demote();
+        assertThat(lessor.hold(1, 0, SECOND)).isFalse();
+    }
+
+    @Test
+    void whatARenewalHoldsIsNotLetGoByTheOneBeforeIt() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 2, 0);
+        assertThat(lessor.hold(1, SECOND, 8 * SECOND)).isTrue();
+        assertThat(lessor.hold(1, 3 * SECOND / 2, 9 * SECOND)).isTrue();
+        assertThat(lessor.renew(1, 3 * SECOND / 2, 8 * SECOND)).isEqualTo(new RenewResult.Renewed(2));
+        assertThat(lessor.expiredAt(5 * SECOND, 500)).isEmpty();
+        assertThat(lessor.renew(1, 5 * SECOND, 9 * SECOND)).isEqualTo(new RenewResult.Renewed(2));
+        assertThat(lessor.expiredAt(7 * SECOND, 500)).containsExactly(1L);
+    }
+
+    /// A renewal may have read the clock, and then have waited while others looked for ended leases.
+    @Test
+    void noRenewalCountsOnceTheRevocationIsOnItsWay() {
+        lessor.promote(0, 0);
+        lessor.grant(1, 10, 0);
+        assertThat(lessor.endAt(10 * SECOND, 500)).containsExactly(1L);
+        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(renew(1, 9 * SECOND)).isEqualTo(new RenewResult.Expired());
+        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(1L);
+        lessor.promote(11 * SECOND, 0);
+        assertThat(renew(1, 12 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
+    }
+
+    /// Their deletions come before all that clients ask for meanwhile.
+    @Test
+    void leasesWithManyKeysEndAFewAtATime() {
+        lessor.promote(0, 0);
+        for (long id = 1; id <= 10; id++) {
+            lessor.grant(id, id == 1 ? 9 : 10, 0);
+            for (int key = 0; key < 20_000; key++) {
+                lessor.attach(id, bytes(id + "/" + key));
+            }
+        }
+        // The first to end is held, and so comes after others.
+        assertThat(lessor.hold(1, 0, 11 * SECOND)).isTrue();
+        assertThat(lessor.endAt(10 * SECOND, 500)).containsExactly(2L, 3L, 4L);
+        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(2L, 3L, 4L);
+        lessor.forget(3);
+        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(1L, 2L, 4L);
+    }
+
+    @Test
+    void manyThatAreHeldDoNotMakeTheCheckLong() {
+        lessor.promote(0, 0);
+        for (long id = 1; id <= LeaseExpiryHeap.LOOKS_PER_LEASE; id++) {
+            lessor.grant(id, 10, 0);
+            assertThat(lessor.hold(id, 0, 16 * SECOND)).isTrue();
+        }
+        lessor.grant(100, 11, 0);
+        assertThat(lessor.expiredAt(11 * SECOND, 1)).isEmpty();
+        assertThat(lessor.expiredAt(11 * SECOND, 2)).containsExactly(100L);
+        assertThat(lessor.expiredAt(16 * SECOND, 1)).containsExactly(1L);
+    }
+
+    @Test
+    void theLongestLeaseOnALateClockDoesNotOverflow() {
+        lessor.promote(0, 0);
+        lessor.grant(1, Lessor.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
+        assertThat(lessor.expiredAt(Long.MAX_VALUE / 2 + 1, 500)).isEmpty();
+        assertThat(renew(1, Long.MAX_VALUE / 2)).isEqualTo(new RenewResult.Renewed(Lessor.MAX_TTL_SECONDS));
+    }
+
+    @Test
+    void restoredLeasesKeepTheirTimeAndWaitForAPrimary() throws InvalidProtocolBufferException {
+        var rows = new ArrayList<LeaseRow>();
+        for (long id = 1; id <= 3; id++) {
+            rows.add(((GrantResult.Granted) lessor.grant(id, 100 * id, 0)).row());
+        }
+        rows.add(LeaseRow.of(4, 1));
+        lessor.promote(0, 0);
+        lessor.grant(5, 10, 0);
+        lessor.attach(5, bytes("gone"));
+
+        lessor.restore(rows);
+        assertThat(lessor.isPrimary()).isFalse();
+        assertThat(lessor.list()).containsExactly(1L, 2L, 3L, 4L);
+        assertThat(lessor.leaseOf(bytes("gone"))).isEqualTo(Lessor.NONE);
+        assertThat(lessor.timeToLive(3, 0).grantedSeconds()).isEqualTo(300);
+        assertThat(lessor.timeToLive(4, 0).grantedSeconds()).isEqualTo(MIN_TTL);
+        lessor.attach(3, bytes("k"));
+        assertThat(texts(lessor.timeToLiveWithKeys(3, 0).keys())).containsExactly("k");
+    }
+
+    @Test
+    void aDamagedRowIsToldAndChangesNothing() {
+        lessor.grant(1, 10, 0);
+        var elsewhere = new LeaseRow(LeaseRow.key(3), LeaseRow.of(2, 10).value());
+        var torn = new LeaseRow(LeaseRow.key(2), new byte[] {8});
+        for (var row : List.of(elsewhere, torn)) {
+            assertThatThrownBy(() -> lessor.restore(List.of(row))).isInstanceOf(InvalidProtocolBufferException.class);
+        }
+        assertThat(lessor.exists(1)).isTrue();
+    }
+
+    @Test
+    void aNewLeaderLetsNoMoreEndInASecondThanItRevokes() {
+        for (long id = 1; id <= 5_000; id++) {
+            lessor.grant(id, id % 3 == 0 ? 60 : 61, 0);
+        }
+        lessor.promote(0, SECOND);
+        // Counted in every half second, on the edge of which nothing may be lost.
+        int before = 0;
+        int inLastHalf = 0;
+        for (long half = 0; half < 150; half++) {
+            int ended = lessor.expiredAt(half * SECOND / 2, 10_000).size();
+            int inHalf = ended - before;
+            assertThat(inHalf + inLastHalf).isLessThanOrEqualTo(LeaseLimits.DEFAULTS.endingPerSecond());
+            before = ended;
+            inLastHalf = inHalf;
+        }
+        assertThat(before).isEqualTo(5_000);
+        assertThat(lessor.expiredAt(61 * SECOND - 1, 10)).isEmpty();
+        assertThat(lessor.expiredAt(61 * SECOND, 10)).hasSize(10);
+        assertThat(lessor.expiredAt(62 * SECOND - 1, 10_000)).allMatch(id -> id % 3 == 0);
+        assertThat(lessor.expiredAt(68 * SECOND, 10_000)).hasSize(5_000);
+    }
+
+    @Test
+    void fewLeasesEndExactlyWhenTheyShould() {
+        for (long id = 1; id < LeaseLimits.DEFAULTS.spreadFrom(); id++) {
+            lessor.grant(id, 60, 0);
+        }
+        lessor.promote(0, 0);
+        assertThat(lessor.expiredAt(60 * SECOND - 1, 10_000)).isEmpty();
+        assertThat(lessor.expiredAt(60 * SECOND, 10_000)).hasSize(LeaseLimits.DEFAULTS.spreadFrom() - 1);
+        assertThat(lessor.expiredAt(60 * SECOND, Lessor.EXPIRED_PER_CHECK)).hasSize(500);
+    }
+
+    @Test
+    void everySequenceOfCallsAgreesWithTheObviousVersion() {
+        for (long seed = 0; seed < 3_000; seed++) {
+            var random = new Random(seed);
+            var fast = new Lessor(MIN_TTL);
+            var slow = new ReferenceLessor(MIN_TTL);
+            long now = random.nextInt(1000) * SECOND;
+            for (int step = 0; step < 60; step++) {
+                now += random.nextInt(3) * SECOND / 2;
+                var where = "seed " + seed + ", step " + step;
+                long id = random.nextInt(12) - 3L;
+                var key = bytes("k" + random.nextInt(6));
+                switch (random.nextInt(10)) {
+                    case 0, 1 -> {
+                        long ttl = random.nextInt(15) - 2L;
+                        assertThat(fast.grant(id, ttl, now) instanceof GrantResult.Granted)
+                                .as(where)
+                                .isEqualTo(slow.grant(id, ttl, now));
+                    }
+                    case 2 -> {
+                        fast.forget(id);
+                        slow.forget(id);
+                    }
+                    case 3 -> assertThat(fast.attach(id, key)).as(where).isEqualTo(slow.attach(id, key));
+                    case 4 -> {
+                        fast.detach(key);
+                        slow.detach(key);
+                    }
+                    case 5, 6 -> {
+                        long until = now + random.nextInt(8) * SECOND;
+                        assertThat(fast.renew(id, now, until)).as(where).isEqualTo(slow.renew(id, now, until));
+                    }
+                    case 7 -> {
+                        fast.promote(now, SECOND);
+                        slow.promote(now, SECOND);
+                    }
+                    case 8 -> {
+                        long until = now + random.nextInt(8) * SECOND;
+                        assertThat(fast.hold(id, now, until)).as(where).isEqualTo(slow.hold(id, now, until));
+                    }
+                    default -> {
+                        if (random.nextInt(3) == 0) {
+                            fast.demote();
+                            slow.demote();
+                        }
+                    }
+                }
+                int limit = 1 + random.nextInt(5);
+                assertThat(fast.expiredAt(now, limit)).as(where).isEqualTo(slow.expiredAt(now, limit));
+                assertThat(fast.list()).as(where).isEqualTo(slow.list());
+                assertThat(fast.leaseOf(key)).as(where).isEqualTo(slow.leaseOf(key));
+                assertThat(shown(fast.timeToLiveWithKeys(id, now)))
+                        .as(where)
+                        .isEqualTo(shown(slow.timeToLive(id, now)));
+            }
+        }
+    }
+
+    private static String shown(TimeToLive left) {
+        return left.id() + " " + left.remainingSeconds() + "/" + left.grantedSeconds() + " " + texts(left.keys());
+    }
+
+    @Test
+    void aMillionLeasesAreGrantedRenewedAndEndInOrder() {
+        lessor.promote(0, 0);
+        int count = 1_000_000;
+        for (int id = 1; id <= count; id++) {
+            lessor.grant(id, 60 + id % 40, 0);
+        }
+        var random = new Random(1);
+        for (int i = 0; i < count; i++) {
+            lessor.renew(1 + random.nextInt(count), i * 1_000L, Long.MAX_VALUE);
+        }
+        assertThat(lessor.expiredAt(60 * SECOND, 500)).hasSize(500);
+        lessor.demote();
+        lessor.promote(0, 0);
+        assertThat(lessor.list()).hasSize(count);
+        assertThat(lessor.expiredAt(60 * SECOND, 5_000)).hasSize(LeaseLimits.DEFAULTS.endingPerSecond());
+    }
+}

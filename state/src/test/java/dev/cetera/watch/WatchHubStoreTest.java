@@ -1,0 +1,172 @@
+package dev.cetera.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.mvcc.Changes;
+import dev.cetera.mvcc.Event;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.Store;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.KeyValue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// The hub over the real store, partly in the file and partly in its tail.
+class WatchHubStoreTest {
+    private static final Path DIRECTORY = Path.of("/data");
+    private static final int REVISIONS = 3000;
+
+    @Test
+    void theStoresHistoryReachesLateWatchersWholeAndInOrder() throws IOException {
+        var disk = new FakeDisk(1);
+        disk.createDirectories(DIRECTORY);
+        try (var backend = Backend.open(disk, DIRECTORY.resolve("db"))) {
+            var store = Store.restore(backend).store();
+            var random = new Random(1);
+            var all = new ArrayList<Changes>();
+            var ring = new EventRing(64, 1 << 20, store.view().revision());
+            var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
+            for (int i = 0; i < REVISIONS; i++) {
+                var changes = write(store, random);
+                if (!changes.events().isEmpty()) {
+                    all.add(changes);
+                    ring.append(changes);
+                }
+                if (i % 700 == 0) {
+                    backend.consistentIndex(i);
+                    backend.commit();
+                }
+            }
+            var previous = previousOf(all);
+            long newest = store.view().revision();
+            watchFrom(hub, 1, all, previous);
+            watchFrom(hub, newest - 20, all, previous);
+
+            long compacted = newest / 2;
+            assertThat(store.compact(compacted)).isInstanceOf(Outcome.Done.class);
+            watchFrom(hub, compacted + 1, all, previous);
+            var client = new TestClient();
+            var stream = hub.open(client, 0);
+            client.useRequest();
+            hub.create(stream, WatchSpec.of(everything()).startingAt(compacted - 1));
+            assertThat(client.last()).isEqualTo(Response.compacted(0, compacted));
+        }
+    }
+
+    @Test
+    void whatHasChangedElsewhereIsNotReadForALateWatcher() throws IOException {
+        var disk = new FakeDisk(1);
+        disk.createDirectories(DIRECTORY);
+        try (var backend = Backend.open(disk, DIRECTORY.resolve("db"))) {
+            var store = Store.restore(backend).store();
+            for (int i = 0; i < REVISIONS; i++) {
+                var txn = store.begin();
+                txn.put(MemoryStore.bytes(i == REVISIONS / 2 ? "rare/k" : "busy/" + i % 10), new byte[0], 0);
+                txn.end();
+            }
+            var ring = new EventRing(64, 1 << 20, store.view().revision());
+            var limits = WatchLimits.DEFAULTS.withPageBytes(1000);
+            var hub = new WatchHub(ring, HistorySource.of(store), limits, new WatchCounters());
+
+            var idle = new TestClient();
+            assertThat(pages(hub, idle, "idle")).isEqualTo(1);
+            assertThat(idle.last().created()).isTrue();
+
+            var rare = new TestClient();
+            assertThat(pages(hub, rare, "rare"))
+                    .as("before, with and after the change")
+                    .isEqualTo(3);
+            assertThat(rare.received).hasSize(2);
+            assertThat(DecodedEvent.in(rare.last().events()))
+                    .singleElement()
+                    .satisfies(decodedEvent ->
+                            assertThat(decodedEvent.event().kv().modRevision()).isEqualTo(2 + REVISIONS / 2));
+
+            assertThat(pages(hub, new TestClient(), "busy")).isGreaterThan(REVISIONS / 100);
+        }
+    }
+
+    /// How many it takes to bring a new watch of a directory from the first change to the present.
+    private static int pages(WatchHub hub, TestClient client, String directory) throws IOException {
+        var stream = hub.open(client, 0);
+        client.useRequest();
+        var range = KeyRange.of(MemoryStore.bytes(directory + "/"), MemoryStore.bytes(directory + "0"));
+        hub.create(stream, WatchSpec.of(range).startingAt(2));
+        int pages = 0;
+        for (var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
+                page != null;
+                page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE)) {
+            page.read();
+            hub.caughtUp(page);
+            pages++;
+        }
+        return pages;
+    }
+
+    private static KeyRange everything() {
+        return KeyRange.of(new byte[1], new byte[1]);
+    }
+
+    private static Changes write(Store store, Random random) throws IOException {
+        var txn = store.begin();
+        for (int i = random.nextInt(3); i >= 0; i--) {
+            var key = MemoryStore.bytes("k" + (random.nextInt(20) * 3 + i));
+            if (random.nextInt(4) == 0) {
+                txn.deleteRange(key, new byte[0]);
+            } else {
+                txn.put(key, MemoryStore.bytes("v" + random.nextInt()), 0);
+            }
+        }
+        return txn.end();
+    }
+
+    private static Map<Event, @Nullable KeyValue> previousOf(List<Changes> all) {
+        var previous = new HashMap<Event, @Nullable KeyValue>();
+        var current = new HashMap<String, @Nullable KeyValue>();
+        for (var changes : all) {
+            for (var event : changes.events()) {
+                var key = MemoryStore.text(event.kv().key());
+                previous.put(event, current.get(key));
+                current.put(key, event.type() == Event.Type.PUT ? event.kv() : null);
+            }
+        }
+        return previous;
+    }
+
+    private static void watchFrom(WatchHub hub, long start, List<Changes> all, Map<Event, @Nullable KeyValue> previous)
+            throws IOException {
+        var client = new TestClient();
+        var stream = hub.open(client, 0);
+        client.useRequest();
+        hub.create(stream, WatchSpec.of(everything()).startingAt(start).withView(new EventFilter(true, true, true)));
+        boolean moved = true;
+        while (moved) {
+            moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
+            var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
+            if (page != null) {
+                page.read();
+                hub.caughtUp(page);
+                moved = true;
+            }
+        }
+        var expected = new ArrayList<DecodedEvent>();
+        for (var changes : all) {
+            if (changes.revision() >= start) {
+                changes.events().forEach(event -> expected.add(new DecodedEvent(event, previous.get(event))));
+            }
+        }
+        var seen = client.received.stream()
+                .flatMap(response -> DecodedEvent.in(response.events()).stream())
+                .toList();
+        assertThat(seen).isEqualTo(expected);
+        hub.close(stream);
+    }
+}

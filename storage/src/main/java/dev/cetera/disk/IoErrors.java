@@ -1,0 +1,26 @@
+package dev.cetera.disk;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+
+/// What a person is told of a failure. Of the most common ones with files the JDK says no more than the path: the
+/// reason is in the type.
+public final class IoErrors {
+    private IoErrors() {}
+
+    public static String of(IOException failed) {
+        var told = String.valueOf(failed.getMessage());
+        if (failed instanceof FileSystemException file && file.getReason() != null) {
+            return told;
+        }
+        return switch (failed) {
+            case AccessDeniedException _ -> told + ": permission denied";
+            case NoSuchFileException _ -> told + ": no such file or directory";
+            case FileAlreadyExistsException _ -> told + ": file exists";
+            default -> told;
+        };
+    }
+}
