@@ -1,78 +1,79 @@
-# A configuration file with every key at its default: bin/cetera --config-file cetera.conf.yml
+# Sample configuration with every key at its default: bin/cetera --config-file cetera.conf.yml
 #
-# Given a file, Cetera looks at nothing else: flags and ETCD_ variables are void. Keys are the names of the flags. A key that
-# is left out has its default, except where a key says otherwise below. Types are strict: what is "quoted" here must be, and
-# numbers must not be. Several URLs stand in one string, with commas between them. The file may be JSON as well.
+# With a configuration file, all other flags and ETCD_* variables are ignored. Keys are flag names. An omitted key keeps its
+# default, unless noted below. Types are strict: keep the quotes around quoted values, and do not quote numbers. Write a list
+# of URLs as one comma-separated string. The file may also be JSON. See docs/configuration.md.
 
-# ---- the member ----
+# ---- Member ----
 
-# Its name, unique in the cluster. With another name than "default" and no initial-cluster, it is its own initial cluster.
+# Member name, unique in the cluster. With a name other than "default" and no initial-cluster, the member bootstraps alone.
 name: default
-# Where it lives; "" is <name>.etcd in the working directory.
+# Data directory; "" means <name>.etcd in the working directory.
 data-dir: ""
-# Another directory for the log alone, on a disk of its own perhaps; "" is inside of the data directory.
+# Separate directory for the WAL, for example on a dedicated disk; "" keeps it in the data directory.
 wal-dir: ""
-# How many applied entries there are between two snapshots of the log.
+# Number of applied entries between raft snapshots.
 snapshot-count: 100000
-# Milliseconds between a leader's heartbeats: about the round trip to the farthest member.
+# Heartbeat interval in milliseconds; about the round-trip time to the farthest member.
 heartbeat-interval: 100
-# Milliseconds without a leader until an election: at least five heartbeats, at most 50000.
+# Election timeout in milliseconds; at least five heartbeat intervals, at most 50000.
 election-timeout: 1000
-# Whether a starting member shortens its first election timeout.
+# Shorten the first election timeout after a start.
 initial-election-tick-advance: true
-# Whether a member asks whether it could win an election before it disturbs a leader (as etcd 3.4 can).
+# Use Raft's pre-vote phase, so that a rejoining member does not disrupt the leader (from etcd 3.4).
 pre-vote: false
-# Where other members and clients are listened to: IP addresses or localhost.
+# URLs to listen on for peers and for clients. Hosts must be IP addresses or localhost.
 listen-peer-urls: http://localhost:2380
 listen-client-urls: http://localhost:2379
-# How many files of each kind are kept; 0 keeps all.
+# Number of snapshot files and WAL files to keep; 0 keeps all.
 max-snapshots: 5
 max-wals: 5
-# Origins of web pages that may use the API, with commas between them; * is any.
+# Comma-separated origins allowed by CORS; * allows any.
 cors: ""
-# Names by which this member may be called without TLS, with commas between them; * is any (as etcd 3.4 can).
+# Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).
 host-whitelist: "*"
-# Size of the backend file that stops writes: 0 is 2 GiB, negative is no limit.
+# Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.
 quota-backend-bytes: 0
-# Whether the backend file gets shorter, little by little, when much of it is free (not in etcd).
+# Shrink the backend file gradually while serving, when much of it is free (Cetera only).
 online-defrag: true
-# Operations in one branch of a transaction.
+# Maximum number of operations in one branch of a transaction.
 max-txn-ops: 128
-# Size of the largest request that changes something.
+# Maximum size of a write request, in bytes.
 max-request-bytes: 1572864
-# Pings on client connections, in nanoseconds: how often a client may, how often the server does, and how long it waits for
-# the answer. 0 for the first lets a client ping once in 5 minutes; 0 for one of the others turns the server's pings off.
+# Minimum interval between client pings, in nanoseconds; 0 means 5 minutes.
 grpc-keepalive-min-time: 5000000000
+# Interval and timeout of server pings, in nanoseconds; 0 for either disables them.
 grpc-keepalive-interval: 7200000000000
 grpc-keepalive-timeout: 20000000000
 
-# ---- the cluster ----
+# ---- Cluster ----
 
-# What others are told: the addresses under which they reach this member.
+# URLs that this member advertises to its peers and to clients.
 initial-advertise-peer-urls: http://localhost:2380
 advertise-client-urls: http://localhost:2379
-# All first members: name=url,name=url. Only a member without data reads it, as it does the next two.
+# Initial members, as name=url,name=url. This key and the next two are read only by a member without data.
 initial-cluster: default=http://localhost:2380
-# new founds the cluster, existing joins one that has this member on its list.
+# "new" bootstraps a cluster; "existing" joins one to which this member has been added.
 initial-cluster-state: new
-# Makes the ids of the cluster unlike those of others.
+# Makes cluster and member IDs differ from those of other clusters.
 initial-cluster-token: etcd-cluster
-# Refuse changes of the membership that could cost the quorum.
+# Reject membership changes that could cause a loss of quorum.
 strict-reconfig-check: true
-# How much history a leader keeps, always "quoted": "0" is all of it. With the mode periodic, "24" is hours and "90m" a span of
-# time; with the mode revision, "1000" is a number of revisions.
+# History to keep, always quoted; "0" keeps all. In periodic mode, "24" is hours and "90m" is a duration. In revision mode,
+# "1000" is a number of revisions.
 auto-compaction-retention: "0"
-# A file has no default for the mode: without this key a number is ignored and all history is kept, a span of time is refused.
+# periodic or revision. This key has no default in a file: without it, a numeric retention is ignored and all history is
+# kept, and a duration is rejected.
 auto-compaction-mode: periodic
-# The v2 API is not served by this version, whatever stands here.
+# No effect: the v2 API is not implemented.
 enable-v2: true
-# Discovery of members is not served by this version: leave these as they are.
+# Discovery is not implemented; keep the defaults.
 discovery: ""
 discovery-fallback: proxy
 discovery-proxy: ""
 discovery-srv: ""
 
-# ---- the v2 proxy: not served by this version, leave these as they are ----
+# ---- v2 proxy (not implemented; keep the defaults) ----
 
 proxy: "off"
 proxy-failure-wait: 5000
@@ -81,10 +82,10 @@ proxy-dial-timeout: 1000
 proxy-write-timeout: 5000
 proxy-read-timeout: 0
 
-# ---- who may come in ----
+# ---- Security ----
 
-# Encryption towards clients: the own certificate and key, whether clients must show certificates and whose, or a certificate
-# that the member makes for itself. ca-file is the old name of trusted-ca-file; with it clients must show certificates, too.
+# TLS for clients. client-cert-auth requires client certificates signed by trusted-ca-file. auto-tls generates a self-signed
+# certificate. ca-file is the deprecated name of trusted-ca-file, and also makes client certificates mandatory.
 client-transport-security:
   cert-file: ""
   key-file: ""
@@ -92,7 +93,7 @@ client-transport-security:
   trusted-ca-file: ""
   auto-tls: false
   ca-file: ""
-# The same towards other members.
+# TLS for peers, with the same keys.
 peer-transport-security:
   cert-file: ""
   key-file: ""
@@ -100,47 +101,48 @@ peer-transport-security:
   trusted-ca-file: ""
   auto-tls: false
   ca-file: ""
-# Lists of revoked certificates. In etcd these four are flags alone.
+# Certificate revocation lists. etcd accepts these two settings and the next two only as flags.
 client-crl-file: ""
 peer-crl-file: ""
-# The one common name that other members' certificates may have; "" is any.
+# Common name required in peer certificates; "" accepts any.
 peer-cert-allowed-cn: ""
-# Do not compare a member's address with its certificate.
+# Do not check a peer's address against its certificate.
 experimental-peer-skip-client-san-verification: false
-# Go's names of the TLS cipher suites to offer; an empty list leaves that to the library.
+# TLS cipher suites, by their Go names; an empty list uses the JDK's defaults.
 cipher-suites: []
-# How users prove who they are after they gave their password: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.
+# Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.
 auth-token: simple
-# Seconds that a simple token lives unused.
+# Seconds after which an unused simple token expires.
 auth-token-ttl: 300
 
-# ---- what it tells ----
+# ---- Logging and monitoring ----
 
-# More lines in the log, and profiles under /debug/pprof/ of the client URLs.
+# Enable debug logging, and profiling under /debug/pprof/ on the client URLs.
 debug: false
-# Levels by package, for example etcdserver=WARNING,etcdmain=DEBUG.
+# Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG.
 log-package-levels: ""
-# default, stdout or stderr; default is for the journal when systemd started the program, else stderr.
+# default, stdout or stderr; default is the journal under systemd, otherwise stderr.
 log-output: default
-# Profiles without the rest of debug.
+# Enable profiling without debug logging.
 enable-pprof: false
-# basic, or extensive for the durations of all kinds of requests too.
+# basic, or extensive to add gRPC latency histograms.
 metrics: basic
-# Addresses that serve /metrics, /health, /livez and /readyz alone.
+# Additional URLs that serve only /metrics, /health, /livez and /readyz.
 listen-metrics-urls: ""
 
-# ---- seldom ----
+# ---- Recovery and experimental settings ----
 
-# Remove all other members and go on alone. For one start only, and only when the majority is lost for good.
+# Remove all other members and continue alone. Use it for one start only, after a permanent loss of quorum.
 force-new-cluster: false
-# Compare the keys with the other members' before serving, and every so many nanoseconds while leading; 0 is never.
+# Compare key hashes with the peers before serving.
 experimental-initial-corrupt-check: false
+# Interval at which the leader compares key hashes with its peers, in nanoseconds; 0 disables the check.
 experimental-corrupt-check-time: 0
-# "InitialCorruptCheck=true" is the first of these two as well (as in etcd 3.6); no other gate is served.
+# The only supported gate is "InitialCorruptCheck=true", equivalent to experimental-initial-corrupt-check (from etcd 3.6).
 feature-gates: ""
-# Nanoseconds after which a quiet watch that wants to know is told how far it is: at least 100000000; 0 is the default. Its
-# name in etcd 3.6, and in 3.4 and 3.5; the latter counts when both are set.
+# Interval of progress notifications on idle watches, in nanoseconds; at least 100000000, and 0 means the default. The first
+# name is etcd 3.6's. The second is that of 3.4 and 3.5, and wins if both are set.
 watch-progress-notify-interval: 600000000000
 experimental-watch-progress-notify-interval: 600000000000
-# Not served by this version, as it is a part of the v2 API.
+# Part of the v2 API, which is not implemented; keep the default.
 experimental-enable-v2v3: ""
