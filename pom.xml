@@ -18,11 +18,12 @@
     </license>
   </licenses>
 
-  <!-- Dependency direction (ARCHITECTURE.md): api and raft are leaves; storage -> raft; state -> storage, api;
+  <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
        server -> state; client -> api; ctl -> client, state; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
   <modules>
     <module>testkit</module>
     <module>api</module>
+    <module>compat</module>
     <module>raft</module>
     <module>storage</module>
     <module>state</module>

@@ -14,6 +14,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>
+      <artifactId>cetera-compat</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
       <artifactId>cetera-api</artifactId>
       <version>${project.version}</version>
     </dependency>
