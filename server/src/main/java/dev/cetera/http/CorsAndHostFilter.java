@@ -22,9 +22,9 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Guards the member against what a browser can be made to send it: pages of other sites may call it only if
-/// the operator has said so, and by a name that is not the member's own only over TLS. Handles one request at
-/// a time. Confined to the event loop of one connection.
+/// Enforces the CORS and Host header policies, which protect a member from requests that a web page makes a browser
+/// send. Cross-origin requests need an origin that the operator has allowed, and a host name other than the member's
+/// own is accepted only over TLS. Handles one request at a time. Confined to the event loop of one connection.
 public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String ANY = "*";
     private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";

@@ -9,8 +9,8 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 
-/// Ends an HTTP/1.1 connection that is to end with its last answer, so that nobody who waits for one is cut off,
-/// and nobody goes on asking. Stands right behind the codec. Confined to the event loop.
+/// Closes an HTTP/1.1 connection gracefully after its last response, so that a pending response is not lost and the
+/// client sends no further requests. Sits directly after the codec. Confined to the event loop.
 public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private static final Object LEAVE = new Object();
 

@@ -206,11 +206,12 @@ public final class HttpPipeline {
         }
     }
 
-    /// One request after the other, in order, each when the answer before has left; none when that never will.
+    /// Dispatches requests in order, each after the previous response has been written. If that write fails, no
+    /// further request is dispatched.
     ///
-    /// A client may end its side of the connection behind the last request and still read the answers, as `nc`
-    /// does. Only pages are answered then, for it looks the same when a client has gone: whatever else is under
-    /// way on a connection ends with it at once.
+    /// A client may half-close the connection after its last request and still read the responses, as `nc` does.
+    /// Only the router's endpoints still respond then, because a half-close looks the same as a disconnect: any
+    /// other work on the connection is cancelled immediately.
     ///
     /// Confined to the event loop.
     private static final class RoutingHandler extends SimpleChannelInboundHandler<FullHttpRequest> {

@@ -8,10 +8,10 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Lets one request in at a time: what follows it on the connection waits until the answer has left, and nothing
-/// more is read meanwhile. So answers come in the order of the requests, whoever gives them, and a client that
-/// reads none makes the member hold one. When it never leaves, nothing that waited is let in: it may be long ago
-/// that its client wanted it. Confined to the event loop.
+/// Serializes pipelined HTTP requests. Later requests wait, and reading pauses, until the current response has been
+/// written. Responses therefore keep the order of the requests, whichever handler produces them, and a client that does
+/// not read makes the member buffer only one. If the response is never written, the queued requests are dropped,
+/// because they may be long out of date. Confined to the event loop.
 final class HttpPipeliningHandler extends ChannelDuplexHandler {
     private final Queue<Object> held = new ArrayDeque<>();
     private boolean answering;

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The plain HTTP pages of one port, by path. Immutable.
+/// Routes the plain HTTP requests of one listener to handlers by path. Immutable.
 public final class HttpRouter {
     public static final Response NOT_FOUND = Response.error(404, "404 page not found");
 
-    /// Serves one path.
+    /// Handles the requests for one path.
     @FunctionalInterface
     public interface Handler {
         /// Returns at once; the reply may come later and from any thread, but exactly once.

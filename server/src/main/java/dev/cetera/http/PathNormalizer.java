@@ -12,11 +12,11 @@ import java.net.URISyntaxException;
 import java.util.ArrayDeque;
 import java.util.regex.Pattern;
 
-/// Brings what requests ask for into the one form with which all handlers behind this one compare: a path, without
-/// scheme and host, in which nothing is encoded that need not be; and a single host.
+/// Normalizes requests for the handlers that follow: the target becomes a path without scheme, host or unnecessary
+/// percent-encoding, and there is a single host.
 ///
-/// Go's server sends those who ask for `//x` or `/./x` to `/x`. Such a path goes on as `//x`, however it was
-/// written: that is nobody's, and [HttpRouter] answers it. Immutable.
+/// Go's server redirects `//x` and `/./x` to `/x`. Every such path is passed on as `//x`, which no other handler
+/// matches, so [HttpRouter] sends the redirect. Immutable.
 final class PathNormalizer extends ChannelInboundHandlerAdapter {
     /// What proxies are sent, and the host in it.
     private static final Pattern WITH_HOST = Pattern.compile("https?://([^/?]*)/?");

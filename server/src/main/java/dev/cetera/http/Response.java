@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.Map;
 
-/// What a page answers. Immutable.
+/// The response of an HTTP endpoint. Immutable.
 ///
-/// @param headers beside the content's type and length
+/// @param headers the headers other than content type and content length
 public record Response(int status, String contentType, ByteString body, Map<String, String> headers) {
     static final String TEXT = "text/plain; charset=utf-8";
     public static final String JSON = "application/json";

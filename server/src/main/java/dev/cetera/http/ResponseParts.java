@@ -4,7 +4,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.LastHttpContent;
 
-/// What the parts of an HTTP answer are, as they pass through a connection's handlers.
+/// Classifies the parts of an HTTP response as they pass through a connection's pipeline.
 public final class ResponseParts {
     private ResponseParts() {}
 

@@ -19,14 +19,14 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A call with one request and one answer that gRPC never hears of; to the service it is a call like any other. Its
-/// answer leaves as a whole when the service closes it, and has no metadata.
+/// A unary call that bypasses grpc-java but looks like any other call to the service. The response is sent in one piece
+/// when the service closes the call, and carries no metadata.
 ///
-/// Confined to the connection's event loop, but for what a [ServerCall] has: that is used by one thread at a time,
-/// any.
+/// Confined to the connection's event loop, except for the [ServerCall] methods, which any thread may use, one at a
+/// time.
 ///
-/// @param <Q> the request
-/// @param <A> the answer
+/// @param <Q> the request type
+/// @param <A> the response type
 final class DirectCall<Q, A> extends ServerCall<Q, A> {
     final int stream;
 

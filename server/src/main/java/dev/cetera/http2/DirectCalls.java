@@ -16,11 +16,11 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The calls of one connection that are served past gRPC, which costs more for a call than a put does: those of the
-/// methods that are called all the time, when the whole request comes in one frame. Until that frame only their
-/// headers are here, and gRPC can still have them.
+/// The fast path for one connection's unary calls. It bypasses grpc-java, whose overhead per call exceeds the cost of a
+/// put, for frequently called methods whose whole request arrives in one frame. Until that frame arrives only the
+/// headers are held, so the call can still fall back to grpc-java.
 ///
-/// Confined to the connection's event loop, but for what it does for a [DirectCall].
+/// Confined to the connection's event loop, except for the methods that a [DirectCall] uses.
 final class DirectCalls {
     /// Between two looks at the deadlines, each of which goes through all calls.
     private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

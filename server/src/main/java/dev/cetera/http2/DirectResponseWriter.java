@@ -18,14 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/// Sends the answers of one connection's [DirectCalls]. Netty makes five buffers and more promises for each; so
-/// the short ones that are ready together, and for which the client has room, are framed into one buffer here (RFC
+/// Writes the responses of one connection's [DirectCalls]. Netty allocates five buffers and more promises per response,
+/// so small responses that are ready together and fit the flow-control window are framed into a single buffer here (RFC
 /// 9113, sections 6.1 and 6.2). All others go through Netty's encoder.
 ///
-/// Invariant: Netty's state is as if it had sent them. Headers are compressed by its table, and written in the
-/// order in which they were compressed; the connection's window is charged; it closes the streams.
+/// Invariant: Netty's state is the same as if it had sent the responses itself. Headers are compressed with its HPACK
+/// table and written in compression order, the connection window is charged, and Netty closes the streams.
 ///
-/// Stands before gRPC's handler, to learn when all is read. Confined to the connection's event loop.
+/// Precedes gRPC's handler in the pipeline, to see when a read completes. Confined to the connection's event loop.
 final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     /// Of a message that is framed here; with its prefix it fits into the least frame that a client may ask for.
     static final int SHORT_BYTES = 4 * 1024;

@@ -3,8 +3,8 @@ package dev.cetera.http2;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2RemoteFlowController.FlowControlled;
 
-/// Stands behind data that waits for its turn on a stream, and takes no room itself. Netty puts neighbours into one
-/// frame, and this can't be in any. Immutable.
+/// A zero-size marker in a stream's flow-control queue. Netty merges adjacent data into one frame; the marker cannot be
+/// merged, so it forces a frame boundary. Immutable.
 final class FrameBoundary implements FlowControlled {
     static final FrameBoundary HERE = new FrameBoundary();
 

@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What counts of the headers of a [DirectCall], by "gRPC over HTTP2" of the gRPC project. Only the usual ones are
-/// understood: a call with others is left to gRPC, which knows what to say to them. Nothing else of them is kept:
-/// a few bytes on the wire can stand for megabytes. Immutable.
+/// The relevant request headers of a [DirectCall], as specified by the gRPC project's "gRPC over HTTP2". Only the
+/// common headers are supported; a call with others falls back to grpc-java. Nothing else is retained, because a few
+/// compressed bytes can expand to megabytes. Immutable.
 ///
-/// @param method       its full name
-/// @param timeoutNanos how long the client waits, or [#NO_TIMEOUT]
-/// @param heeded       in the order of [MetadataKeys#ALL]; of a name that comes twice, the first
+/// @param method the full method name
+/// @param timeoutNanos the client's timeout, or [#NO_TIMEOUT]
+/// @param heeded the metadata values in the order of [MetadataKeys#ALL]; the first value if a name is repeated
 record GrpcRequestHeaders(
         String method, long timeoutNanos, @Nullable CharSequence[] heeded) {
     /// Of a call that may take as long as it likes.

@@ -11,7 +11,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 
-/// The headers around the answer of a [DirectCall], by "gRPC over HTTP2" of the gRPC project.
+/// The response headers and trailers of a [DirectCall], as specified by the gRPC project's "gRPC over HTTP2".
 final class GrpcResponseHeaders {
     /// What an answer begins with.
     static final Http2Headers BEGINNING = ReadOnlyHttp2Headers.serverHeaders(

@@ -23,13 +23,14 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// What one connection that speaks gRPC sends past it. Of long answers a piece is made when stream, connection and
-/// socket have room for it, so those that their client doesn't read cost one piece for all of them, and the right
-/// to go on; and one that isn't read for too long is cut off, because it holds a moment of the store.
+/// Writes to the streams of one gRPC connection directly, bypassing grpc-java. The next chunk of a large response is
+/// produced only when the stream window, the connection window and the socket can take it. All unread responses of a
+/// connection therefore cost one chunk in total, plus the state needed to resume them. A response that stays unread for
+/// too long is aborted, because it pins a read view of the store.
 ///
-/// The other answers, which gRPC takes as a whole, wait for their turn in a [ResponseBacklog].
+/// Responses that grpc-java buffers whole are throttled by a [ResponseBacklog].
 ///
-/// Confined to the connection's event loop, but for [#send], [#pass], [#after], [#whenRoom] and [#unsent].
+/// Confined to the connection's event loop, except for [#send], [#pass], [#after], [#whenRoom] and [#unsent].
 final class Http2StreamWriter implements DirectConnection {
     /// Of a piece. With what the socket's buffer holds, about as much is in memory for each connection.
     private static final int PIECE_BYTES = 64 * 1024;
@@ -288,7 +289,7 @@ final class Http2StreamWriter implements DirectConnection {
         return here.executor().scheduleWithFixedDelay(look, every, every, TimeUnit.MILLISECONDS);
     }
 
-    /// Many events on their way to one client. What is held for one that doesn't read leaves less room for the
+    /// The outgoing events of one stream. Bytes buffered for a client that does not read reduce the budget of the
     /// others.
     private final class EventStream {
         private final ChannelHandlerContext here;

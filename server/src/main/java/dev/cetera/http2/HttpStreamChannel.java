@@ -40,10 +40,10 @@ import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// One stream of an HTTP/2 connection that asks for a page, as a channel of its own with the same handlers
-/// that an HTTP/1.1 connection has behind its codec: requests and answers pass through it as HTTP's objects.
-/// So whatever serves the one serves the other. What isn't read holds back the sender, what can't be written
-/// isn't writable, as everywhere. Confined to the connection's event loop.
+/// Presents one HTTP/2 stream with a plain HTTP request as its own channel. The channel carries Netty's HTTP objects
+/// and has the handlers that follow the codec on an HTTP/1.1 connection, so the same code serves both protocols.
+/// Backpressure works as on any channel: unread data throttles the sender, and blocked writes make the channel
+/// unwritable. Confined to the connection's event loop.
 final class HttpStreamChannel extends AbstractChannel {
     private static final ChannelMetadata METADATA = new ChannelMetadata(false, 16);
 

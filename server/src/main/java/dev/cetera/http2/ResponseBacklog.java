@@ -6,10 +6,11 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The answers of one connection that gRPC takes as a whole. So many may be on the way; the calls behind them wait
-/// for their turn, up to a number of bytes, so that a client that asks and doesn't read doesn't fill the memory.
+/// Applies backpressure to the responses of one connection that grpc-java buffers whole. Only a limited amount may be
+/// in flight; further calls are queued, up to a byte limit, so that a client that sends requests without reading cannot
+/// exhaust memory.
 ///
-/// Confined to the connection's event loop, but for [#changed].
+/// Confined to the connection's event loop, except for [#changed].
 final class ResponseBacklog {
     /// Of answers that gRPC holds for one connection, beyond which its calls wait, and when all connections
     /// together come to [#MANY_UNSENT].
@@ -35,7 +36,7 @@ final class ResponseBacklog {
     private final Queue<QueuedCall> waiting = new ArrayDeque<>();
     private long waitingBytes;
 
-    /// A call without room for its answer.
+    /// A call that waits until there is capacity for its response.
     private record QueuedCall(ChunkedResponseSink.ScheduledCall call, long bytes) {}
 
     /// @param allUnsent bytes of answers that gRPC holds for all connections

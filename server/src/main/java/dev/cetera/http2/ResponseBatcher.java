@@ -6,10 +6,10 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// What other threads have ready for the clients of one event loop. It gets all of a [BatchScope] in one go: one by
-/// one, the first would wake it, and be written to its connection alone.
+/// Batches the responses that other threads produce for one event loop. All responses of a [BatchScope] are handed over
+/// together; otherwise the first would wake the event loop and be flushed alone.
 ///
-/// Shared; [#of] is for the event loop's own thread.
+/// Thread-safe; [#of] must be called on the event loop's thread.
 final class ResponseBatcher {
     private static final FastThreadLocal<ResponseBatcher> OF_THREAD = new FastThreadLocal<>();
 

@@ -24,9 +24,9 @@ import io.netty.util.collection.IntObjectMap;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The streams of one HTTP/2 connection: gRPC's are gRPC's, but for [DirectCalls]; on a connection by TLS, where
-/// browsers and `curl` speak HTTP/2 too, every other stream is a request for a page and gets a [HttpStreamChannel]. In
-/// the clear there are no pages. Confined to the connection's event loop.
+/// Dispatches the streams of one HTTP/2 connection. gRPC streams go to grpc-java or to [DirectCalls]. Over TLS, where
+/// browsers and `curl` also use HTTP/2, every other stream is a plain HTTP request and gets an [HttpStreamChannel].
+/// Cleartext HTTP/2 serves gRPC only. Confined to the connection's event loop.
 public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
     /// Pages at once on one connection; gRPC's calls have no limit.
     private static final int MAX_PAGES = 100;

@@ -10,10 +10,10 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2LifecycleManager;
 import io.netty.handler.codec.http2.Http2Stream;
 
-/// Ends the streams of one HTTP/2 connection, so that a request with a header that Netty refuses ends alone. Netty
-/// reads the headers before it makes the stream. What the client has sent behind refused ones would be sent on a
-/// stream that never was, and for that Netty ends the connection: behind a proxy, with the calls of other clients.
-/// So the stream is made before it is ended. Confined to the connection's event loop.
+/// Resets the streams of one HTTP/2 connection so that a header that Netty rejects fails only its own request. Netty
+/// decodes headers before it creates the stream. Frames that follow rejected headers would refer to a stream that never
+/// existed, and Netty would close the connection, which behind a proxy also carries other clients' calls. This encoder
+/// therefore creates the stream before resetting it. Confined to the connection's event loop.
 public final class StreamResetEncoder implements Http2LifecycleManager {
     private final Http2ConnectionHandler handler;
 

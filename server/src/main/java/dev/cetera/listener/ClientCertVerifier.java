@@ -14,8 +14,8 @@ import java.util.Queue;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Stands behind the handshake: lets in whom the port's rules let in, tells the log of everybody else, and
-/// holds back what is sent meanwhile. Confined to the connection's event loop.
+/// Checks a client's certificate against the listener's rules after the TLS handshake. Logs rejected connections and
+/// holds back incoming data until the check completes. Confined to the connection's event loop.
 final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final ServerTls tls;
     private final TlsDetector.HandlerFactory handlerFactory;

@@ -28,7 +28,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// A bound address that speaks HTTP/1.1 alone, for those who measure. Shared.
+/// A listener that serves HTTP/1.1 only, used for metrics. Thread-safe.
 public final class HttpListener implements AutoCloseable {
     private final Channel listening;
     private final SocketAddress bound;
@@ -96,7 +96,7 @@ public final class HttpListener implements AutoCloseable {
         };
     }
 
-    /// Closes a connection that does not begin to say anything. Confined to the event loop.
+    /// Closes a connection that sends no data in time. Confined to the event loop.
     private static final class FirstByteTimeout extends ChannelInboundHandlerAdapter {
         private final ListenerContext lines;
         private final ConnectionDeadline deadline;

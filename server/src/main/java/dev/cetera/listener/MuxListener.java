@@ -43,8 +43,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Sockets that carry gRPC and HTTP/1.1, each of them both: those for clients, or those for the other members.
-/// Calls run on the event loops. Shared.
+/// The client or peer listener, which multiplexes gRPC and HTTP/1.1 on each of its sockets. Calls run on the event
+/// loops. Thread-safe.
 public final class MuxListener implements AutoCloseable {
     /// Messages between etcd's limit and this many times it are still read, so that they can be refused in
     /// etcd's words.
@@ -98,7 +98,8 @@ public final class MuxListener implements AutoCloseable {
         }
     }
 
-    /// What plain HTTP gets from a member that is not there yet. Its version is told at once in any case.
+    /// How plain HTTP requests are handled while the member is starting. Version requests are always served
+    /// immediately.
     public enum StartupPolicy {
         /// The member has no data: it has nothing to tell, and says so, or two that are founded at once would
         /// wait for each other.
@@ -320,7 +321,7 @@ public final class MuxListener implements AutoCloseable {
         files.forEach(SocketFiles::remove);
     }
 
-    /// The services, which are made only after the port is bound. Shared.
+    /// A registry for services that are created only after the port is bound. Thread-safe.
     private static final class DeferredRegistry extends HandlerRegistry {
         private volatile @Nullable HandlerRegistry registry;
 

@@ -21,13 +21,12 @@ import java.util.List;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Tells HTTP/2 from HTTP/1.1 by the first bytes of a connection: HTTP/2 by prior knowledge or after a TLS
-/// handshake begins with a fixed preface, and anything that departs from it is HTTP/1.1 (or garbage, which
-/// that codec refuses).
+/// Distinguishes HTTP/2 from HTTP/1.1 by a connection's first bytes. HTTP/2, with prior knowledge or after a TLS
+/// handshake, starts with a fixed preface. Anything else goes to the HTTP/1.1 codec, which rejects garbage.
 ///
-/// gRPC announces a new connection by an event which starts the building of its pipeline. The event is held
-/// back until the preface is complete and then told to gRPC's own handler with what has become known of the
-/// connection meanwhile. Confined to the connection's event loop.
+/// grpc-java builds its pipeline in response to an event that announces the connection. That event is held back until
+/// the preface is complete, then passed to gRPC's handler with the connection attributes collected in the meantime.
+/// Confined to the connection's event loop.
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Class<?> ANNOUNCEMENT =

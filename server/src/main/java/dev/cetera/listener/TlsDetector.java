@@ -19,8 +19,8 @@ import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The first to see a connection at an address with TLS: its first byte says whether a handshake begins.
-/// Who sends nothing in time is cut off. Confined to the connection's event loop.
+/// The first handler of a connection to an address with TLS. Detects from the first byte whether a handshake follows,
+/// and closes connections that send nothing in time. Confined to the connection's event loop.
 final class TlsDetector extends ByteToMessageDecoder {
     private static final Log LOG = Log.of("embed");
     /// The record type of a handshake.
@@ -34,7 +34,7 @@ final class TlsDetector extends ByteToMessageDecoder {
     private final ConnectionDeadline deadline;
     private boolean decided;
 
-    /// Makes the handler of those who are in.
+    /// Creates the handler for an admitted connection.
     @FunctionalInterface
     interface HandlerFactory {
         /// Called when it is clear that the connection may come in.

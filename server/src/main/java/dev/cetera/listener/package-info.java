@@ -1,3 +1,12 @@
+/// The listeners of a member, which bind addresses and build the pipeline of each connection.
+///
+/// Start with [MuxListener], which serves gRPC and plain HTTP on one socket for clients or peers; [ProtocolDetector]
+/// selects the pipeline from the first bytes. [HttpListener] serves HTTP only. With TLS, [TlsDetector] and
+/// [ClientCertVerifier] run first.
+///
+/// Client and peer ports are bound before the member starts, so an address in use is detected before anything is
+/// written to disk. Connections wait at a [dev.cetera.net.ConnectionGate] until the member can serve them; until then,
+/// peers are served by [dev.cetera.http.HttpRouter#early].
 @NullMarked
 package dev.cetera.listener;
 

@@ -5,7 +5,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// An address could not be bound, in Go's words: `listen tcp 127.0.0.1:2379: bind: address already in use`.
+/// Signals that an address could not be bound, with Go's message:
+/// `listen tcp 127.0.0.1:2379: bind: address already in use`.
 public final class BindFailure extends IOException {
     private static final long serialVersionUID = 1;
     /// `bind(..) failed with error(-98): Address already in use`, as the native transport says it.

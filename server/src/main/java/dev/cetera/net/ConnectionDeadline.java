@@ -5,7 +5,7 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Closes a connection when its time is over. Confined to the event loop.
+/// Closes a connection when its deadline expires. Confined to the event loop.
 public final class ConnectionDeadline {
     private final long millis;
     private @Nullable Future<?> timer;

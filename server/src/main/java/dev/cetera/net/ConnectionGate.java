@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Holds connections back until the member can serve: they are accepted, but nothing is read from them. Nothing is
-/// kept of those that end before. Guarded by itself.
+/// Holds connections until the member can serve them: they are accepted but not read. Connections that close in the
+/// meantime are not retained. Guarded by its own lock.
 public final class ConnectionGate {
     /// What the connections do when it opens.
     @GuardedBy("this")

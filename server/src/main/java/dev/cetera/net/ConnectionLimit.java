@@ -17,17 +17,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Bounds the connections that others open by the files that the process may open: what it needs for its log,
-/// its database and its own connections to members must be left. Beyond that the system holds new connections
-/// back until others end. Members are let in a little longer than anybody else.
+/// Limits inbound connections according to the open-file limit, reserving descriptors for the WAL, the backend and
+/// outbound peer connections. At the limit, new connections wait in the operating system's backlog until others close.
+/// Peers have a slightly higher limit than clients.
 ///
-/// While somebody is held back, connections that have not asked for anything yet are closed, the oldest first: so
-/// those who say nothing, or take their time over every byte, do not keep out those who have something to ask.
+/// While connections are waiting, those that have not yet sent a request are closed, oldest first, so that idle or very
+/// slow connections cannot lock out real clients.
 ///
-/// It is the first handler of listening channels, where connections pass as soon as they are accepted: before their
-/// event loop gets to them, thousands more may come.
+/// This is the first handler of each listening channel and counts a connection as soon as it is accepted, because
+/// thousands more may arrive before its event loop sees it.
 ///
-/// Shared; what is counted is guarded by itself.
+/// Thread-safe; the counts are guarded by its own lock.
 @ChannelHandler.Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Log LOG = Log.of("embed");

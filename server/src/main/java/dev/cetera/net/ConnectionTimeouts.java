@@ -2,12 +2,12 @@ package dev.cetera.net;
 
 import dev.cetera.rpc.RpcLimits;
 
-/// How long a connection may take. Immutable.
+/// The timeouts of a connection. Immutable.
 ///
-/// @param firstBytesMillis to show which protocol it speaks
-/// @param requestMillis    to bring an HTTP request whole; to read the end of an answer and ask again there is
-///     several times as long
-/// @param readMillis       to read anything at all of a long answer
+/// @param firstBytesMillis the time to send the bytes that identify the protocol
+/// @param requestMillis the time to send a complete HTTP request; several times as much is allowed for reading the end
+///     of a response and sending the next request
+/// @param readMillis the time that a client may go without reading any part of a large response
 public record ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis) {
     public static final ConnectionTimeouts DEFAULT = new ConnectionTimeouts(10_000, 60_000, RpcLimits.READ_MILLIS);
 }

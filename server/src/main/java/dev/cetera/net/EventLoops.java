@@ -37,8 +37,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
-/// The event loops of all ports of a member, one for each processor for clients and one for members: Linux' epoll
-/// where its native library is there, the JDK's selectors elsewhere. Shared.
+/// The event loops of a member's listeners: one per processor for clients, and one for peers. Uses Linux epoll if its
+/// native library is available, and the JDK's selectors otherwise. Thread-safe.
 public final class EventLoops implements AutoCloseable {
     private static final long IDLE_SECONDS = 60;
 

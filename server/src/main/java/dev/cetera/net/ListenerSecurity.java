@@ -3,10 +3,10 @@ package dev.cetera.net;
 import dev.cetera.tls.ServerTls;
 import org.jspecify.annotations.Nullable;
 
-/// In which ways connections may come in at an address: in the clear, by TLS, or either as their first byte
-/// says. Immutable.
+/// The transport security that an address accepts: cleartext, TLS, or either as detected from the first byte.
+/// Immutable.
 ///
-/// @param tls null where there is none
+/// @param tls the TLS configuration, or null for cleartext only
 public record ListenerSecurity(@Nullable ServerTls tls, Clear clear) {
     /// What becomes of connections without TLS.
     public enum Clear {

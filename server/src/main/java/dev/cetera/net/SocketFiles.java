@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/// The files of Unix sockets. They stay when a socket is closed, and nobody can bind where one is; so a member
-/// removes its own in the end, and before it binds those that others have left behind.
+/// Manages Unix socket files. A file outlives its socket and prevents a new bind, so a member removes stale files
+/// before binding and removes its own at shutdown.
 public final class SocketFiles {
     private static final Log LOG = Log.of("embed");
 

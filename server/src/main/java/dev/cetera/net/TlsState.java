@@ -5,8 +5,8 @@ import io.netty.util.AttributeKey;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// What a connection's handlers can know of its encryption. gRPC's calls find the same session in their
-/// attribute `Grpc.TRANSPORT_ATTR_SSL_SESSION`.
+/// Exposes a connection's TLS state to its handlers. gRPC calls find the same session in the attribute
+/// `Grpc.TRANSPORT_ATTR_SSL_SESSION`.
 public final class TlsState {
     private static final AttributeKey<SSLSession> SESSION = AttributeKey.valueOf(TlsState.class, "session");
 

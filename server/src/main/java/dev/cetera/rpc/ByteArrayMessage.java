@@ -3,7 +3,7 @@ package dev.cetera.rpc;
 import io.grpc.KnownLength;
 import java.io.ByteArrayInputStream;
 
-/// A message with all of its bytes at hand, for a reader who would otherwise copy them.
+/// A message that exposes its backing byte array, so that a reader can avoid a copy.
 public final class ByteArrayMessage extends ByteArrayInputStream implements KnownLength {
     private final byte[] all;
 

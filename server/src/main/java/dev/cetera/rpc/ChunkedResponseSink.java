@@ -4,11 +4,11 @@ import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
 
-/// Where the answers of a call go, for one that is too long for gRPC: that takes a message as a whole and keeps all
-/// of it until the client reads, an outlet asks for a piece when there is room for one. The pieces end between two
-/// fields of the message, for whoever reads them as they come; on a [DirectConnection] they may end anywhere.
+/// Sends a call's large response in chunks. grpc-java buffers a whole message until the client reads it, whereas this
+/// sink requests each chunk only when the transport can take it. Chunks end at field boundaries so that they can be
+/// parsed as they arrive; on a [DirectConnection] they may end anywhere.
 ///
-/// Shared: any thread may call [#send]; a [Source] is asked for one piece after the other.
+/// Thread-safe: any thread may call [#send]; a [Source] is asked for one chunk at a time.
 public interface ChunkedResponseSink {
     /// Where a call has it among its attributes.
     Attributes.Key<ChunkedResponseSink> KEY = Attributes.Key.create("cetera-outlet");
@@ -31,7 +31,7 @@ public interface ChunkedResponseSink {
         void dropped();
     }
 
-    /// Gets a piece.
+    /// Receives one chunk.
     interface ChunkConsumer {
         /// There is one.
         ///
@@ -63,7 +63,7 @@ public interface ChunkedResponseSink {
     /// that are counted here hold back [#whenRoom].
     void unsent(int change);
 
-    /// A call that is to make an answer of some size.
+    /// A call that is scheduled to produce a potentially large response.
     interface ScheduledCall {
         /// Of its request, which is held until it begins.
         long bytes();

@@ -2,8 +2,8 @@ package dev.cetera.rpc;
 
 import java.util.List;
 
-/// The connection that a call came by, for messages by the thousand: gRPC takes them one by one, which costs several
-/// times what they cost themselves. Any thread may use it.
+/// Direct access to a call's connection, for sending messages in bulk. grpc-java handles messages one at a time, with
+/// an overhead of several times the cost of the message itself. Thread-safe.
 public interface DirectConnection extends ChunkedResponseSink {
     /// Messages as they stand on the wire, in arrays that are not changed afterwards.
     ///

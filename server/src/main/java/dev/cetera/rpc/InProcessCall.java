@@ -22,11 +22,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One call from within the member. What crosses from one side to the other is bytes, written at once as if
-/// there were a wire, and nothing is handed to a side that has not asked for it. Shared.
+/// One call of an [InProcessChannel]. Messages are serialized immediately and cross as bytes, as on a network, and each
+/// side receives only the messages that it has requested. Thread-safe.
 ///
-/// @param <Q> the request
-/// @param <A> the answer
+/// @param <Q> the request type
+/// @param <A> the response type
 final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     /// Of a long list.
     private static final int PIECE_BYTES = 64 * 1024;
@@ -186,7 +186,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /// Gets the pieces of a long list. Shared.
+    /// Receives the chunks of a large range response. Thread-safe.
     private final class ChunkReceiver implements ChunkedResponseSink.ChunkConsumer {
         @Override
         public void piece(byte[] piece, int length, boolean last) {
@@ -215,7 +215,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /// For services that have a long list to give, to a caller that wants it as it is written.
+    /// Passes a service's large range response to a caller that consumes it in encoded chunks.
     private final class ChunkedSink implements ChunkedResponseSink {
         @Override
         public int beginning() {
@@ -261,10 +261,10 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /// What the service has of the call.
+    /// The server side of the call.
     ///
-    /// @param <R> the request as the service takes it
-    /// @param <S> the answer as the service gives it
+    /// @param <R> the request type that the service receives
+    /// @param <S> the response type that the service sends
     private final class ServerSide<R, S> extends ServerCall<R, S> {
         private final MethodDescriptor<R, S> own;
         private final Attributes known;

@@ -10,12 +10,11 @@ import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// Calls the member's own services without a socket, so that whoever does is checked, counted and refused like
-/// everybody else. Generated stubs work on it, but for the blocking ones. There is no thread: everything runs
-/// on that of whoever brings it, but neither side of a call is ever entered twice at once, or from within
-/// itself. Shared.
+/// A channel to the member's own services that uses no socket. Its calls are authenticated, counted and rejected like
+/// remote ones. Generated stubs work on it, except for blocking stubs. It has no threads: work runs on the thread that
+/// triggers it, but neither side of a call is entered concurrently or reentrantly. Thread-safe.
 ///
-/// Of the call options neither executors nor deadlines are kept: whoever wants a deadline cancels.
+/// Executors and deadlines in the call options are ignored; a caller that needs a deadline must cancel the call.
 public final class InProcessChannel {
     /// For an answer that is wanted as it is written: the array is the caller's own. A long list comes as several of
     /// them, which are the answer when they are put together; each begins with a field.

@@ -3,7 +3,7 @@ package dev.cetera.rpc;
 import io.grpc.Metadata;
 import java.util.List;
 
-/// The metadata of a call that the services look at; whoever brings them a call may leave out all other.
+/// The metadata keys that the services read. A transport may drop all other metadata.
 public final class MetadataKeys {
     /// `true` from a client that wants no answer of a member that knows no leader.
     public static final Metadata.Key<String> HAS_LEADER = key("hasleader");

@@ -12,8 +12,8 @@ import io.grpc.StatusException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// Messages as they arrive: the services parse them themselves, because only then can an oversized or
-/// malformed one be refused in etcd's words.
+/// Parses request messages. The services receive raw bytes and parse them here, so that an oversized or malformed
+/// request can be rejected with etcd's error message.
 public final class RequestParser {
     /// Hands the bytes through; they are read before the call that brought them returns.
     public static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {

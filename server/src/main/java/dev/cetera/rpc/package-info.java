@@ -1,16 +1,12 @@
-/// The gRPC services, in front of a [dev.cetera.node.Node].
+/// The contracts between the gRPC services and the transports that carry their calls.
 ///
-/// A request is parsed and checked on the event loop that received it ([RequestParser],
-/// [dev.cetera.rpc.service.RequestValidator]), handed to the node, and answered from whatever thread the node answers
-/// on, or shortly after on the event loop ([dev.cetera.rpc.call.UnaryHandler]). [dev.cetera.rpc.service.Services] lists
-/// what is served; [dev.cetera.rpc.interceptor.MetricsInterceptor] stands before each method. Range answers go to the
-/// wire in the bytes they are stored in ([dev.cetera.rpc.call.RangeEncoder]), long ones in pieces through the
-/// connection's [ChunkedResponseSink] ([dev.cetera.rpc.call.StreamedRangeEncoder]).
-/// [dev.cetera.rpc.interceptor.AuthInterceptor] finds out who calls.
+/// [RequestParser] parses requests within the [RpcLimits], and [MetadataKeys] lists the metadata that a transport must
+/// deliver. [ChunkedResponseSink] and [DirectConnection] let a service send large responses and bulk messages without
+/// grpc-java's buffering. [InProcessChannel] calls the services without a socket, through the same interceptors as a
+/// remote call.
 ///
-/// Watches live longer than a call: [dev.cetera.rpc.watch.WatchDispatcher] does their work, a little of everything each
-/// turn, [dev.cetera.rpc.watch.WatchLoop] is the thread that turns it, and [dev.cetera.rpc.watch.WatchCall] is one
-/// client's stream.
+/// To follow a request, start with [dev.cetera.rpc.service.Services]. Call handlers are in `rpc.call`, interceptors in
+/// `rpc.interceptor`, watches in `rpc.watch`, and locks and elections in `rpc.concurrency`.
 @NullMarked
 package dev.cetera.rpc;
 

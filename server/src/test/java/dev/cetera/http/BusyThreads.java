@@ -3,7 +3,7 @@ package dev.cetera.http;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Keeps threads busy with something else while it is open. Shared.
+/// Keeps threads occupied until it is closed. Thread-safe.
 public final class BusyThreads implements AutoCloseable {
     private final CompletableFuture<Void> over = new CompletableFuture<>();
 

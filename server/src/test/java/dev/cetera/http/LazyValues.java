@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/// Values from 0 on, made when they are asked for.
+/// Values numbered from 0, generated on demand.
 public final class LazyValues implements StreamedRange {
     private final int number;
     private final int valueBytes;

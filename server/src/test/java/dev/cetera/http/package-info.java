@@ -1,4 +1,4 @@
-/// Tests and their fakes.
+/// Tests of HTTP request handling, and their helpers.
 @NullMarked
 package dev.cetera.http;
 

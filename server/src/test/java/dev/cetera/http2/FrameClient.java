@@ -20,8 +20,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Speaks HTTP/2 frame by frame, as no library would let a test. What it is to send leaves in one write, when it
-/// begins to read. Confined to the test.
+/// A frame-level HTTP/2 client, for sequences that client libraries do not allow. Queued frames are sent in a single
+/// write when it starts reading. Confined to the test's thread.
 final class FrameClient implements AutoCloseable {
     private static final int PATIENCE_MILLIS = 30_000;
 

@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The real port for other members on a free address, in front of a [FakeNode].
+/// A real peer listener on a free port, backed by a [FakeNode].
 public final class PeerServer implements AutoCloseable {
     private static final RpcLimits LIMITS = new RpcLimits(4, 1000);
 

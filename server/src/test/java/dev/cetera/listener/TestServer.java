@@ -19,7 +19,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The real port on a free address, in front of a [FakeNode].
+/// A real client listener on a free port, backed by a [FakeNode].
 public final class TestServer implements AutoCloseable {
     public static final RpcLimits LIMITS = new RpcLimits(4, 1000);
 

@@ -7,7 +7,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.nio.channels.spi.SelectorProvider;
 
-/// A connection that can't even be made, as in a process that has all the files open that it may.
+/// A channel that cannot be created, as in a process that has reached its open-file limit.
 public final class UnopenableChannel extends NioSocketChannel {
     /// Always fails. Netty calls it.
     public UnopenableChannel() {

@@ -1,4 +1,4 @@
-/// Tests and their fakes.
+/// Tests of the in-process channel, and a fake call for the gRPC tests.
 @NullMarked
 package dev.cetera.rpc;
 

@@ -5,7 +5,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// What the headers of a request say about the call.
+/// Extracts the parameters of a gRPC call from the headers of an HTTP request.
 final class CallHeaders {
     private static final String METADATA = "grpc-metadata-";
     private static final String NAME = "abcdefghijklmnopqrstuvwxyz0123456789-_.";

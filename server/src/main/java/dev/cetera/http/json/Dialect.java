@@ -3,7 +3,7 @@ package dev.cetera.http.json;
 import io.grpc.Status;
 import java.util.Locale;
 
-/// What the gateways of two releases do differently.
+/// The differences between the JSON gateways of two etcd releases.
 enum Dialect {
     /// `/v3beta` and `/v3alpha`
     V3_3 {

@@ -6,7 +6,7 @@ import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Serves all calls as JSON over HTTP. Shared.
+/// The JSON gateway, which serves the gRPC methods as JSON over HTTP. Thread-safe.
 public final class Gateway {
     /// Of requests that have come in part, on all connections together.
     private static final long MAX_PARTIAL_BYTES = 64L << 20;
@@ -21,13 +21,14 @@ public final class Gateway {
 
     private final CallContext callContext;
 
-    /// What every exchange needs. Shared.
+    /// The dependencies and limits that all gateway calls share. Thread-safe.
     ///
-    /// @param calls        calls of the services, in the name of whoever their metadata says
-    /// @param maxTextBytes of the JSON of one message
-    /// @param patienceMillis for the body of a call with one request, and for a client that reads nothing
-    /// @param partialBytes of requests that have come in part, on all connections
-    /// @param answers      for what has to be held until it is written
+    /// @param calls the channel to the services; each call is authenticated by its own metadata
+    /// @param maxTextBytes the maximum size of the JSON of one message
+    /// @param patienceMillis the timeout for receiving the body of a single-request call, and for a client that
+    ///     reads nothing
+    /// @param partialBytes the bytes of partially received requests, across all connections
+    /// @param answers the memory budget for responses that are buffered until they are written
     record CallContext(
             Channel calls,
             int maxTextBytes,

@@ -14,12 +14,12 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One request as it arrives, the call that is made of it, and its [JsonResponse]. Confined to the event loop; the
-/// call's events come from anywhere and are brought there.
+/// Turns one incoming HTTP request into a gRPC call and its [JsonResponse]. Confined to the event loop; the call's
+/// events may arrive on any thread and are handed over to it.
 ///
-/// A body that is JSON after JSON is read for as long as the service keeps up.
+/// A body that is a stream of JSON values is read only as fast as the service consumes it.
 ///
-/// @param <Q> the message of the request
+/// @param <Q> the request type
 final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private static final Status DEADLINE = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the gateway's paths on one connection, and passes on everything else. Confined to the event loop.
+/// Serves the gateway's paths on one connection and passes all other requests down the pipeline. Confined to the event
+/// loop.
 final class GatewayHandler extends ChannelInboundHandlerAdapter {
     /// A client that sends all of a request before it reads the answer is to get to read it.
     private static final int MAX_PASSED_OVER = 8 << 20;

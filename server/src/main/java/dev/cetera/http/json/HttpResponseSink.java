@@ -21,8 +21,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The answer to one request, with the headers that Go's server gives it, in its order: by name, then those
-/// that say how it is sent. Confined to the event loop.
+/// Writes one HTTP response with the headers that Go's server sends, in the same order: sorted by name, followed by the
+/// framing headers. Confined to the event loop.
 final class HttpResponseSink implements ResponseSink {
     /// What a call that was answered, or at least begun to be, is told by.
     static final String ANSWERED = "Grpc-Metadata-Content-Type";

@@ -3,7 +3,7 @@ package dev.cetera.http.json;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/// Walks through a text that is JSON for certain. Confined.
+/// A cursor over text that is already known to be valid JSON. Confined to one thread.
 final class JsonCursor {
     /// What Go calls the kinds of values.
     enum Kind {

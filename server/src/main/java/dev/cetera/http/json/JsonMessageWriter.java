@@ -10,9 +10,9 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/// Writes an encoded message as JSON, straight from its bytes and piece by piece: what is on the wire is what is
-/// told, in its order. No message is built, so an answer of any size costs no more than its largest field (of a
-/// transaction, a whole range), and it may come in parts that are cut between fields. Confined.
+/// Transcodes an encoded protobuf message to JSON incrementally, writing exactly the fields on the wire, in wire order.
+/// No message object is built, so a response of any size needs only the memory of its largest field (for a transaction,
+/// a whole range). The input may arrive in chunks that are split between fields. Confined to one thread.
 final class JsonMessageWriter {
     private final Fields fields;
     private CodedInputStream in;

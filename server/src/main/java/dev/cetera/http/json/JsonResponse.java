@@ -12,12 +12,12 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// What a call answers, on its way out as JSON: one object, or one a line for a stream. Written in pieces and only
-/// while the connection takes them; the next message is asked for when all of the one before is out. A list that
-/// comes in parts is one object all the same. A line is one piece, unless it is huge.
+/// Writes a call's responses as JSON: one object, or one object per line for a stream. Chunks are written only while
+/// the connection is writable, and the next message is requested once the previous one is fully written. A range that
+/// arrives in chunks still forms one object. Each line is a single chunk unless it is very large.
 ///
-/// Who reads nothing for too long is cut off: it may hold a moment of the store, or much of the heap.
-/// Confined to the event loop.
+/// A client that reads nothing for too long is disconnected, because it may pin a read view of the store or a large
+/// part of the heap. Confined to the event loop.
 final class JsonResponse {
     /// Up to here Go's server knows the length of an answer before it has to begin.
     private static final int MAX_WITH_LENGTH = 2048;

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts what arrives into JSON values, one after the other, without reading them: it counts brackets outside
-/// of strings. What is no JSON is cut off somewhere, and found out by whoever reads it. Confined.
+/// Splits incoming bytes into consecutive JSON values without parsing them, by counting brackets outside strings.
+/// Invalid JSON is split at an arbitrary point and rejected later by the parser. Confined to one thread.
 final class JsonSplitter {
     private final int limit;
     private byte[] value = new byte[0];

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.Locale;
 
-/// Whether a text is JSON, and what is wrong with it in the words of Go's parser, which clients of etcd are
-/// told. Depth costs a bit a level, and no stack. Confined.
+/// Validates JSON syntax and reports errors with the messages of Go's parser, which etcd's clients receive. Nesting
+/// costs one bit per level and uses no recursion. Confined to one thread.
 final class JsonSyntax {
     /// Values within each other, as many as Go takes.
     private static final int MAX_DEPTH = 10_000;

@@ -1,6 +1,6 @@
 package dev.cetera.http.json;
 
-/// A request that can't be read; the message is for the client.
+/// Signals a request that cannot be parsed. The message is returned to the client.
 final class MalformedRequestException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a message from JSON, with all the freedom that etcd's gateway gives, and says what is wrong in its
-/// words: fields by their own or their camel-case name, unknown ones ignored, numbers bare or quoted, enums by
-/// name or number, bytes in Base64 or as an array. The last of several values for a field counts. Immutable.
+/// Parses a request message from JSON as leniently as etcd's gateway, and with the same error messages. It accepts
+/// original or camel-case field names, bare or quoted numbers, enums by name or number, and bytes as Base64 or as an
+/// array. Unknown fields are ignored, and the last of several values for a field wins. Immutable.
 final class RequestReader {
     /// Messages within each other, as many as the services take.
     private static final int MAX_DEPTH = 100;

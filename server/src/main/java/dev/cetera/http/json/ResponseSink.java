@@ -5,7 +5,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/// How the answer to one request goes out. Confined to the event loop.
+/// The destination of the response to one gateway request. Confined to the event loop.
 sealed interface ResponseSink permits HttpResponseSink, WebSocketResponseSink {
     boolean isBegun();
 

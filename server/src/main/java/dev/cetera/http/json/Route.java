@@ -8,12 +8,12 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.Objects;
 
-/// One method behind a path. Immutable.
+/// The gRPC method that a gateway path maps to. Immutable.
 ///
-/// @param method  whose answers come as they are written
-/// @param request an empty one
-/// @param answer  the type of its answers
-/// @param <Q>     its request
+/// @param method the method, with its responses left in encoded form
+/// @param request an empty request
+/// @param answer the type of the responses
+/// @param <Q> the request type
 record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, Descriptor answer, Dialect dialect) {
 
     /// @param generated a method as its stubs know it

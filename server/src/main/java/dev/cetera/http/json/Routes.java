@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What the gateway serves, by path. Immutable.
+/// The gateway's routing table, keyed by path. Immutable.
 final class Routes {
     private static final String BETA = "/v3beta/";
     private static final String ALPHA = "/v3alpha/";

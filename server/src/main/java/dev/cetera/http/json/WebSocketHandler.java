@@ -25,9 +25,9 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
-/// One call over a web socket (RFC 6455), as pages in browsers can make it: each message is JSON of the
-/// request's body, each line of the answer is a message. Stands in the gateway's place on its connection, for
-/// good. Confined to the event loop.
+/// Serves one call over a WebSocket (RFC 6455), for use from browsers. Each incoming message is JSON of the request
+/// body, and each line of the response is sent as one message. Permanently replaces the gateway's handler on its
+/// connection. Confined to the event loop.
 final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     /// A frame is held whole. A message may be of any number of them.
     private static final int MAX_FRAME = 64 << 10;

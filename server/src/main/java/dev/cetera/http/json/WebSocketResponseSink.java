@@ -9,8 +9,8 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import java.util.Map;
 
-/// An answer over a web socket: each of its lines is a message, and of its status and headers nothing is told.
-/// The socket is closed at its end. Confined to the event loop.
+/// Writes a response to a WebSocket, one message per line, without status or headers. Closes the socket when the
+/// response ends. Confined to the event loop.
 final class WebSocketResponseSink implements ResponseSink {
     private final ChannelHandlerContext ctx;
     private boolean begun;

@@ -1,13 +1,13 @@
-/// The JSON gateway: the services of the client port for those who have no gRPC, one POST a call, under
-/// `/v3beta` and `/v3alpha` as in etcd 3.3 and under `/v3` as newer clients ask.
+/// The JSON gateway, which serves the gRPC services to HTTP clients with one POST per call: under `/v3beta` and
+/// `/v3alpha` as in etcd 3.3, and under `/v3` for newer clients.
 ///
-/// [dev.cetera.http.json.Gateway] makes the handler of a connection, which makes an [dev.cetera.http.json.GatewayCall]
-/// of each request: its body is cut into JSON values ([dev.cetera.http.json.JsonSplitter]), they become messages
-/// ([dev.cetera.http.json.RequestReader]) and go to the service by a call within the member; what the service answers
-/// is written as JSON straight from its bytes ([dev.cetera.http.json.JsonMessageWriter],
-/// [dev.cetera.http.json.JsonResponse]). What the releases do differently is in [dev.cetera.http.json.Dialect], the
-/// paths are in [dev.cetera.http.json.Routes]. A client that asks for a web socket goes on with a
-/// [dev.cetera.http.json.WebSocketHandler], for which the messages of the socket are the body.
+/// Start with [Gateway]. It creates each connection's handler, which starts a [GatewayCall] per request. [JsonSplitter]
+/// splits the body into JSON values, [RequestReader] parses them, and [JsonMessageWriter] and [JsonResponse] transcode
+/// the encoded responses directly to JSON. [Routes] lists the paths and [Dialect] the differences between releases.
+/// After a WebSocket upgrade, [WebSocketHandler] treats the socket's messages as the body.
+///
+/// Every request reaches its service through an in-process gRPC call, so it passes the same interceptors as any other
+/// call. The state of a call is confined to its connection's event loop.
 @NullMarked
 package dev.cetera.http.json;
 

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// `/debug/vars`: what Go's programs tell of themselves, as far as there is the like here. Shared.
+/// Serves `/debug/vars`: the variables of Go's `expvar` that have an equivalent here. Thread-safe.
 record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
     private static final Gson PLAIN = new GsonBuilder().disableHtmlEscaping().create();
 

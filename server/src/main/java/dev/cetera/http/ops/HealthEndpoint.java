@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// `/health`: true when no alarm is raised, somebody leads, and a linearizable read gets through within a
-/// second. As from etcd 3.5 on, alarms named as `exclude` don't count, and with `serializable=true` nothing but
-/// alarms does: who ends members for want of a quorum keeps it from coming back. Shared.
+/// Serves `/health`. The member is healthy if no alarm is active, there is a leader, and a linearizable read succeeds
+/// within a second. As in etcd 3.5 and later, alarms named in `exclude` are ignored, and `serializable=true` checks
+/// alarms only, because killing members that lack a quorum keeps the quorum from recovering. Thread-safe.
 final class HealthEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final long DEADLINE_MILLIS = 1000;

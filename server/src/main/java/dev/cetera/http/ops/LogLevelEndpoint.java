@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// `/config/local/log`, by which operators set another level. Shared.
+/// Serves `/config/local/log`, which changes the log level at run time. Thread-safe.
 record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
     @Override
     public void serve(Request request, Consumer<Response> reply) {

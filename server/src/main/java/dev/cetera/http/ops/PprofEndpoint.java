@@ -18,8 +18,8 @@ import javax.management.ObjectName;
 import jdk.jfr.Configuration;
 import jdk.jfr.Recording;
 
-/// `/debug/pprof/`: what a JVM has in place of Go's profiles. Every page is made on a thread of its own, as it
-/// may take long. Shared.
+/// Serves `/debug/pprof/` with the JVM's equivalents of Go's profiles. Each profile is produced on its own thread,
+/// because it may take a long time. Thread-safe.
 final class PprofEndpoint implements Handler {
     static final String ROOT = "/debug/pprof/";
     private static final long DEFAULT_SECONDS = 30;

@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// `/livez` and `/readyz`, as etcd has them from 3.4.29 on: whether to let a member run, and whether to send it
-/// requests. Checks named as `exclude` are left out; `verbose` tells of each. Shared.
+/// Serves the liveness and readiness probes `/livez` and `/readyz`, as in etcd 3.4.29 and later. Checks named in
+/// `exclude` are skipped, and `verbose` reports the result of each check. Thread-safe.
 final class ProbeEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
 

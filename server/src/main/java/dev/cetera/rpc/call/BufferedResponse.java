@@ -9,8 +9,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// An answer that is there as a whole and longer than gRPC should hold, given out piece by piece while the client
-/// takes it. Asked for one piece after the other, by whichever thread.
+/// A complete response that is too large for grpc-java to buffer, handed out in chunks as the client reads. Chunks are
+/// requested one at a time, from any thread.
 final class BufferedResponse implements ChunkedResponseSink.Source {
     private static final int PIECE_BYTES = 64 * 1024;
 
@@ -51,7 +51,7 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
         whenGone.run();
     }
 
-    /// Fills arrays of one size, and a last one with what remains. Confined to the constructor.
+    /// Fills arrays of a fixed size, and a last one with the remainder. Confined to the constructor.
     private static final class ChunkingStream extends OutputStream {
         final Queue<byte[]> pieces = new ArrayDeque<>();
         private long left;

@@ -20,10 +20,10 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/// An answer of which the log is told first, as etcd does at the level debug. Immutable.
+/// A callback that logs the request before passing on the response, as etcd does at debug level. Immutable.
 ///
-/// @param began  by [System#nanoTime]
-/// @param answer where it goes
+/// @param began the start time, from [System#nanoTime]
+/// @param answer the callback that receives the response
 record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, Callback<A> answer)
         implements Callback<A> {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");

@@ -4,7 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.node.Callback;
 import java.util.function.Function;
 
-/// Passes an answer on in another form; a refusal stays what it is.
+/// A callback that transforms a response before passing it on. Errors pass through unchanged.
 public record MappingCallback<T, R>(Callback<R> next, Function<T, R> form) implements Callback<T> {
     @Override
     public void done(T value) {

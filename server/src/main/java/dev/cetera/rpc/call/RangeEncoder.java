@@ -17,9 +17,8 @@ import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A RangeResponse on its way out, never built as one: header, stored key-values, `more` and `count` are
-/// written one after the other straight into the transport's buffers. Immutable, but for what it reads piece
-/// by piece.
+/// Encodes a `RangeResponse` without building the message: the header, the stored key-values, `more` and `count` are
+/// written in order directly into the transport's buffers. Immutable, except for the data that it reads incrementally.
 public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
     private static final int HEADER_TAG = 1 << 3 | 2;
     private static final int KV_TAG = 2 << 3 | 2;

@@ -3,7 +3,7 @@ package dev.cetera.rpc.call;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.node.Node;
 
-/// Says in each answer who gave it and at which revision. Shared.
+/// Builds response headers, which identify the responding member and the revision. Thread-safe.
 public record ResponseHeaders(Node node) {
     /// @param revision of the operation; 0 stands for the store's current one
     public ResponseHeader at(long revision) {

@@ -13,8 +13,8 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Builds the definition of one service out of the generated descriptors, with requests left as bytes.
-/// Confined to start-up.
+/// Builds a service definition from the generated descriptors, leaving requests as unparsed bytes. Confined to the
+/// thread that starts the member.
 public final class ServiceBuilder {
     private final ServiceDescriptor service;
     private final List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();

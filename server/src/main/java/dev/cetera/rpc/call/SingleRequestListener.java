@@ -13,12 +13,12 @@ import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A call with one request. It begins when its connection has taken enough of the answers before, and what gRPC
-/// holds of its own answer holds up those behind it. Confined to the call's event loop, but for [#refused] and
-/// [#unsent].
+/// The listener of a call with a single request. The call starts once its connection has drained enough of the earlier
+/// responses, and the part of its own response that grpc-java buffers delays later calls. Confined to the call's event
+/// loop, except for [#refused] and [#unsent].
 ///
-/// @param <Q> the request
-/// @param <A> a message of the answer
+/// @param <Q> the request type
+/// @param <A> the type of a response message
 public abstract class SingleRequestListener<Q extends Message, A> extends ServerCall.Listener<InputStream>
         implements ChunkedResponseSink.ScheduledCall {
     /// Of the buffer in which gRPC holds a message, however small that is.

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds the time in which a client takes nothing of a stream that holds a moment of the store: for as long as that
-/// is held, the backend file can't use pages again. Guarded by the lock of whoever sends the stream.
+/// Limits how long a client may go without reading a stream that pins a read view of the store. The backend cannot
+/// reuse freed pages while the view is open. Guarded by the lock of the stream's sender.
 public final class StreamIdleTimeout {
     /// What such a client is told.
     public static final Status LOST = Status.RESOURCE_EXHAUSTED.withDescription("nothing was read for too long");

@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/// A [RangeEncoder] that is read and encoded while the client takes it. Asked for one piece after the other, by
-/// whichever thread.
+/// A [RangeEncoder] that reads and encodes the range as the client consumes it. Chunks are requested one at a time,
+/// from any thread.
 final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
     private final RangeEncoder reply;
     private final StreamedRange rest;

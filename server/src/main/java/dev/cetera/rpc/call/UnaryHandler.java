@@ -19,10 +19,10 @@ import io.grpc.Status;
 import java.io.InputStream;
 import java.util.List;
 
-/// Serves a method that takes one message and answers one. Shared.
+/// Serves a unary method. Thread-safe.
 ///
-/// @param <Q> the request
-/// @param <A> the answer, as the method's marshaller writes it
+/// @param <Q> the request type
+/// @param <A> the response type that the method's marshaller writes
 public final class UnaryHandler<Q extends Message, A> implements ServerCallHandler<InputStream, A> {
     /// What a method does for a caller: it never blocks, and answers once, from any thread.
     @FunctionalInterface

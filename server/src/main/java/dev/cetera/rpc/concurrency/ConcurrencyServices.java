@@ -5,7 +5,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
-/// The services for locks and elections.
+/// Creates the lock and election services.
 public final class ConcurrencyServices {
     private ConcurrencyServices() {}
 

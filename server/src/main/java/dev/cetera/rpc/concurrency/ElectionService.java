@@ -20,7 +20,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/// `v3electionpb.Election`. Immutable.
+/// Implements `v3electionpb.Election`. Immutable.
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static final String NOT_LEADER = "election: not leader";
     private static final String NO_LEADER = "election: no leader";

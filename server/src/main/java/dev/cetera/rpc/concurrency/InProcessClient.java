@@ -31,7 +31,7 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// What is asked of the member's own services in the name of one client. Shared; answers come on any thread.
+/// Calls the member's own services on behalf of one client. Thread-safe; responses arrive on any thread.
 final class InProcessClient {
     private static final Context.Key<InProcessClient> CURRENT = Context.key("calls in the client's name");
 
@@ -125,6 +125,7 @@ final class InProcessClient {
         call.halfClose();
     }
 
+    /// Receives the response or the error of a unary call.
     private static final class UnaryListener<A> extends ClientCall.Listener<A> {
         private final Outcome<A> outcome;
         private @Nullable A answer;
@@ -181,6 +182,7 @@ final class InProcessClient {
         };
     }
 
+    /// Receives the responses of a watch call.
     private static final class WatchListener extends ClientCall.Listener<WatchResponse> {
         private final ClientCall<?, ?> call;
         private final Consumer<WatchResponse> responses;

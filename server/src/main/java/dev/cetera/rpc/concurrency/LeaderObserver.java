@@ -17,12 +17,12 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One client that is told of each leader and of what leaders proclaim. It looks who leads, watches that one's
-/// key until it goes, and looks again; with no leader it watches for the first to come. The next events are
-/// asked for when the client has taken the last ones. When something fails the stream ends, without a word, as
-/// in etcd; but a client that needs a leader is told that there is none.
+/// Serves one `Observe` call, which reports each leader and each value that it proclaims. It finds the current leader,
+/// watches that key until it is deleted, and repeats; without a leader it watches for the first candidate. Further
+/// events are requested only after the client has read the previous ones. As in etcd, a failure ends the stream without
+/// an error, except that a client that requires a cluster leader receives the no-leader error.
 ///
-/// Guarded by itself: the client may go, or be ready again, at any moment. Steps of its own follow each other.
+/// Guarded by its own lock, because the client may cancel or become ready at any time. Its own steps run sequentially.
 final class LeaderObserver {
     private static final String NO_LEADER = Refusal.NO_LEADER.text();
 

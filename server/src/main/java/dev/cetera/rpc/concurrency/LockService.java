@@ -11,7 +11,7 @@ import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
 import dev.cetera.rpc.concurrency.QueueWaiter.Existing;
 import io.grpc.stub.StreamObserver;
 
-/// `v3lockpb.Lock`. Immutable.
+/// Implements `v3lockpb.Lock`. Immutable.
 final class LockService extends LockGrpc.LockImplBase {
     private static final String LOST = "mutex: session is expired";
 

@@ -6,9 +6,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/// A client that waits for an answer, for as long as it likes. Guarded by itself.
+/// A call whose client may wait indefinitely for the response. Guarded by its own lock.
 ///
-/// @param <A> the answer
+/// @param <A> the response type
 final class PendingCall<A> {
     private final ServerCallStreamObserver<A> observer;
 

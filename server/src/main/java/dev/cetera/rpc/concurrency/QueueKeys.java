@@ -10,8 +10,8 @@ import dev.cetera.api.etcdserverpb.RangeRequest.SortTarget;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import java.nio.charset.StandardCharsets;
 
-/// The keys of a lock or an election: all begin with its name and a slash, each ends with the lease of who
-/// wants it, and whose was created first has it.
+/// The key layout of a lock or an election. Each key is the name, a slash and the contender's lease ID. The key with
+/// the lowest create revision is the owner.
 final class QueueKeys {
     private QueueKeys() {}
 

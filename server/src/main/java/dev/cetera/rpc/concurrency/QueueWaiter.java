@@ -13,14 +13,14 @@ import dev.cetera.rpc.concurrency.InProcessClient.Watch;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/// One who wants a lock or an office: enters its key, and waits until all that were created before it are
-/// gone, one after the other, watching only the one right before. Whoever gives up takes its key away.
+/// A contender for a lock or for leadership. It puts its key and waits until all keys created earlier are deleted,
+/// watching only its immediate predecessor at a time. A contender that gives up deletes its key.
 ///
-/// A client that has given up may ask again with the same lease, here or at another member, and the same key then
-/// stands for the new call. So each call writes the key, takes it away only when nobody has written it since, and has
-/// what it wants only when it was the last to write it.
+/// A client that gave up may retry with the same lease, on this member or another, and the same key then represents the
+/// new call. Each call therefore writes the key, deletes it only if it has not been written since, and succeeds only if
+/// it was the last writer.
 ///
-/// Guarded by itself: the client may go at any moment. Steps of its own follow each other.
+/// Guarded by its own lock, because the client may cancel at any time. Its own steps run sequentially.
 final class QueueWaiter {
     /// What becomes of the value of a key of the same lease that is there already. It stands for this candidate.
     enum Existing {
@@ -28,11 +28,12 @@ final class QueueWaiter {
         REPLACE
     }
 
-    /// Who wants what.
+    /// The parameters of an acquisition.
     ///
-    /// @param lease     that its key is attached to
-    /// @param ownsLease whether the client has brought the lease: then it may have asked before, and may ask again
-    /// @param lost      what to say when the key has gone while it waited
+    /// @param lease the lease that the key is attached to
+    /// @param ownsLease whether the client supplied the lease, in which case it may have called before and may
+    ///     retry
+    /// @param lost the error to report if the key is deleted during the wait
     record AcquireRequest(
             ByteString name, long lease, boolean ownsLease, ByteString value, Existing existing, String lost) {
         ByteString key() {
@@ -40,11 +41,11 @@ final class QueueWaiter {
         }
     }
 
-    /// It has what it wants.
+    /// The result of a successful acquisition.
     ///
-    /// @param revision at which its key was created
-    /// @param entered  when it entered
-    /// @param checked  when it was seen that nobody is before it
+    /// @param revision the create revision of the key
+    /// @param entered the point at which the key was written
+    /// @param checked the point at which the key was found to have no predecessor
     record Acquired(ByteString key, long revision, ResponseHeader entered, ResponseHeader checked) {}
 
     private final InProcessClient calls;

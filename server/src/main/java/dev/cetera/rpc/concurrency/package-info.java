@@ -1,6 +1,8 @@
-/// Locks and elections for clients that leave the recipe to the server: etcd's services `v3lockpb.Lock` and
-/// `v3electionpb.Election`, made of the member's own key-value, watch and lease services, which are called as
-/// the client itself could, and in its name.
+/// Server-side locks and elections: etcd's `v3lockpb.Lock` and `v3electionpb.Election` services.
+///
+/// Start with [LockService] and [ElectionService]; both wait in a [QueueWaiter]. They use only the member's KV, watch
+/// and lease services, which [InProcessClient] calls with the client's credentials, so they can do nothing that the
+/// client could not do itself.
 @NullMarked
 package dev.cetera.rpc.concurrency;
 

@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before every method and finds out who calls it; whether the caller may is the node's to say. A call
-/// without a token costs two look-ups among its headers while access control is off. Shared.
+/// Authenticates the caller of every method; authorization is left to the node. While authentication is disabled, a
+/// call without a token costs two header lookups. Thread-safe.
 public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private final ServerCallHandler<Q, A> next;
     private final Node node;
@@ -69,8 +69,8 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         return next.startCall(name == null ? call : CallerContext.with(call, new Caller.User(name)), headers);
     }
 
-    /// A call whose token is being looked at, which mostly is over at once. What the client does meanwhile is
-    /// kept for whoever serves the call. Guarded by itself.
+    /// Buffers a call's events while its token is verified, which is usually immediate, and then replays them to
+    /// the service. Guarded by its own lock.
     private final class AuthenticatingListener extends ServerCall.Listener<Q> implements Callback<Caller> {
         private final ServerCall<Q, A> call;
         private final Metadata headers;

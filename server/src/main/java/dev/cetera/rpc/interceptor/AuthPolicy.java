@@ -6,8 +6,8 @@ import io.grpc.MethodDescriptor;
 import java.util.Map;
 import java.util.Set;
 
-/// When a method's caller is asked for a name. A method that is not listed is not served: whoever adds one has
-/// to say.
+/// Specifies when each method requires an authenticated caller. A method that is not listed cannot be served, so every
+/// new method needs an explicit policy.
 enum AuthPolicy {
     /// A token is looked at always: one that is not good is refused even while access control is off, as in
     /// etcd.

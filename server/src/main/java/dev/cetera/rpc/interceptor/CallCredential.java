@@ -11,11 +11,11 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// What a call brings to show whose it is: a token, else the common name of the client's certificate, else
+/// The credential of a call: a token if present, otherwise the common name of the client certificate, otherwise
 /// nothing. Immutable.
 ///
-/// @param token null for none
-/// @param name  null for none
+/// @param token the token, or null
+/// @param name the common name, or null
 public record CallCredential(
         @Nullable String token, @Nullable String name) {
     static final CallCredential NOTHING = new CallCredential(null, null);

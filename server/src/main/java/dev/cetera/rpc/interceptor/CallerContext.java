@@ -6,7 +6,7 @@ import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ServerCall;
 
-/// How a call carries on whose account it is made: put on it by the [AuthInterceptor], and read by whatever serves it.
+/// Carries the caller's identity with a call. [AuthInterceptor] attaches it, and the service reads it.
 public final class CallerContext {
     private static final Attributes.Key<Caller> CALLER = Attributes.Key.create("cetera-caller");
 

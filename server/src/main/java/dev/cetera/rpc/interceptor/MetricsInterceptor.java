@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Stands before every method: counts calls and messages, and refuses a call that demands a leader while there
-/// is none. Watches and renewals of leases bear a short election, however, and end by themselves after a long one:
-/// etcd's client takes that refusal for the end of all that it watches. Shared.
+/// Counts the calls and messages of every method, and rejects calls that require a leader while there is none. Watch
+/// and lease keep-alive streams tolerate a short election and end themselves after a long one, because etcd's client
+/// treats this rejection as the end of all its watches. Thread-safe.
 public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     /// gRPC for Go tells a text with every end, though an empty one, and some clients know the end by it.
     private static final Status OK = Status.OK.withDescription("");

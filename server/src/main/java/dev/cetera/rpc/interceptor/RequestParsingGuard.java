@@ -14,9 +14,9 @@ import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 
-/// Stands before services of generated code, so that they read requests as all others do: what is too large or
-/// no message at all is refused in etcd's words. By itself gRPC takes it for a mistake of the service, and logs a
-/// trace of thirty lines each time. Shared.
+/// Makes generated services parse requests like all other services, so that an oversized or malformed request is
+/// rejected with etcd's error message. grpc-java would treat it as a service failure and log a 30-line stack trace each
+/// time. Thread-safe.
 public final class RequestParsingGuard implements ServerInterceptor {
     private final int limit;
 
@@ -37,7 +37,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
         return new ParsingListener<>(next.startCall(call, headers), call);
     }
 
-    /// Confined to the call's event loop.
+    /// Parses each request before passing it to the service. Confined to the call's event loop.
     private final class ParsingListener<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private boolean refused;

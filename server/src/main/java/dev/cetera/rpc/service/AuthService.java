@@ -47,8 +47,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.BiFunction;
 
-/// Users, roles, permissions, and tokens for passwords. All but the last are asked for as entries of the log
-/// name them. Shared.
+/// Implements the Auth service: users, roles, permissions and password authentication. All requests except
+/// authentication are passed to the node in the form that they have in Raft log entries. Thread-safe.
 final class AuthService {
     private final Node member;
     private final ResponseHeaders headers;
@@ -63,7 +63,7 @@ final class AuthService {
     /// Puts a request into an entry.
     private interface Entry<Q> extends BiFunction<InternalRaftRequest.Builder, Q, InternalRaftRequest.Builder> {}
 
-    /// Completes an answer with a header.
+    /// Adds the header to a response.
     private interface HeaderSetter<A> extends BiFunction<A, ResponseHeader, A> {}
 
     ServerServiceDefinition definition() {

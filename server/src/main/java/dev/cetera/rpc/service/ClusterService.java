@@ -19,7 +19,8 @@ import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 
-/// The list of members, and what changes it. Headers have no revision, as etcd's. Shared.
+/// Implements the Cluster service, which lists and changes members. As in etcd, its response headers have no revision.
+/// Thread-safe.
 final class ClusterService {
     private final Node node;
     private final ResponseHeaders headers;

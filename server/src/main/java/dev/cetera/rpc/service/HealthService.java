@@ -16,9 +16,9 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// `grpc.health.v1.Health`, as etcd answers it: the server as a whole (the empty name) is always serving,
-/// other names are unknown, which who watches one is told for as long as it likes. Two messages of one field
-/// each need no generated code. Shared.
+/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is always serving. Other
+/// names are unknown; a watch on one reports that and stays open. The two messages have one field each, so no generated
+/// code is used. Thread-safe.
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
     /// `status: SERVING`

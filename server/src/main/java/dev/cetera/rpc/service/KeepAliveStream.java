@@ -20,11 +20,11 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// LeaseKeepAlive: one answer for each request, in order. A client renews all of its leases on one stream, so the
-/// node is asked for them side by side: else the last ones would end while the first is waited for. A client also
-/// repeats what is not answered soon, so a lease's next request waits for the answer to the one before. A client
-/// that needs a leader is not kept where there has been none for long: elsewhere its lease may be renewed in time.
-/// Shared.
+/// Serves `LeaseKeepAlive` with one response per request, in order. A client renews all its leases on one stream, so
+/// renewals run concurrently; otherwise later leases could expire while the first is pending. Clients also repeat
+/// requests that get no prompt response, so a request waits for the previous one for the same lease. If the client
+/// requires a leader, the stream ends after a long time without one, so that another member can renew the lease in
+/// time. Thread-safe.
 final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepAliveResponse> {
     /// Requests that are taken before the answer to the first of them has left. gRPC holds 4 KiB for each answer
     /// that a client doesn't read: all of them are as much as a client that watches may leave unread.

@@ -24,7 +24,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Range and RangeStream, Put, DeleteRange, Txn, Compact. Shared.
+/// Implements the KV service: `Range`, `RangeStream`, `Put`, `DeleteRange`, `Txn` and `Compact`. Thread-safe.
 final class KvService {
     private final Node node;
     private final ResponseHeaders headers;

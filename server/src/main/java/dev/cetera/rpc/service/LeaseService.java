@@ -17,7 +17,7 @@ import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 
-/// Grant, revoke, keep alive, time to live, list. Shared.
+/// Implements the Lease service: grant, revoke, keep-alive, time-to-live and list. Thread-safe.
 final class LeaseService {
     private final Node node;
     private final ResponseHeaders headers;

@@ -26,7 +26,7 @@ import dev.cetera.rpc.call.ServiceBuilder;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.Executor;
 
-/// What operators ask of one member. Shared.
+/// Implements the Maintenance service, the administrative operations on a single member. Thread-safe.
 final class MaintenanceService {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 

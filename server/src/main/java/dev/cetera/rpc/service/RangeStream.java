@@ -26,10 +26,10 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A range as a stream of partial answers, all of one moment, as etcd 3.7 has it: each but the last holds
-/// key-values alone; the last one also the header, `more` and `count`. Merged they are what Range answers. A
-/// piece is read when the client has taken the one before, so a long list takes little memory on both sides. Who
-/// takes nothing for too long is cut off. Shared.
+/// Streams a range as partial responses from a single revision, as in etcd 3.7. All but the last contain only
+/// key-values; the last also has the header, `more` and `count`. Merged, they equal the response of `Range`. Each chunk
+/// is read after the client has consumed the previous one, so a large range needs little memory on either side. The
+/// stream is aborted if the client reads nothing for too long. Thread-safe.
 final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Chunk> {
     /// Of key-values in one message, about: well below what clients take by default.
     static final int CHUNK_BYTES = 256 * 1024;
@@ -276,7 +276,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         }
     }
 
-    /// What is still to be read for a call. Confined to one reader after the other.
+    /// The part of a call's range that has not been read yet. Confined to one reader at a time.
     private static final class Remainder {
         final RangeEncoder reply;
         final StreamedRange answer;

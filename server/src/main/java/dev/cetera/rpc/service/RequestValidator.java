@@ -9,7 +9,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What can be refused by looking at a request alone, in etcd's order. Null means nothing is wrong.
+/// Performs the checks that need only the request, in the same order as etcd. A null result means that the request is
+/// valid.
 final class RequestValidator {
     /// What a proposal holds beside the request: the field's tag (at most 2 bytes) and length are counted
     /// apart; this is the header's tag (2), its length (1), and an id of full length in it (11).

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Everything a member serves over gRPC, by method name. A method that is not in it answers `UNIMPLEMENTED`.
-/// Immutable but for one counter. Shared.
+/// The registry of a member's gRPC methods, by name. Other methods return `UNIMPLEMENTED`. Thread-safe: immutable
+/// except for one counter.
 public final class Services extends HandlerRegistry {
     /// Methods whose one answer may be too long for gRPC.
     private static final Set<String> MAY_BE_LONG = Set.of(
@@ -138,7 +138,7 @@ public final class Services extends HandlerRegistry {
         return methods.get(methodName);
     }
 
-    /// Immutable.
+    /// A registry that adds further services to these. Immutable.
     private static final class ExtendedRegistry extends HandlerRegistry {
         private final Services first;
         private final List<ServerServiceDefinition> more;

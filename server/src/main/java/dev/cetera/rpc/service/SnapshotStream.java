@@ -25,9 +25,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// The backend file as a stream of chunks, the last of which is the SHA-256 of all before. Reading may wait
-/// for the disk, so it is done where waiting is allowed, and only for as long as the client takes what is
-/// read: no more is in memory than the transport asked for. Who takes nothing for too long is cut off. Shared.
+/// Streams the backend file in chunks, the last of which is the SHA-256 of all the others. Reads may block on the disk,
+/// so they run on a thread that may block, and only while the client keeps up: no more is buffered than the transport
+/// has asked for. The stream is aborted if the client reads nothing for too long. Thread-safe.
 final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotResponse> {
     static final int CHUNK_BYTES = 32 * 1024;
 
@@ -54,7 +54,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         return new Download(call);
     }
 
-    /// One client's download. Guarded by itself where the event loop and the sender meet.
+    /// One client's snapshot download. State that the event loop and the sender share is guarded by its own lock.
     private final class Download extends ServerCall.Listener<InputStream> implements Callback<SnapshotSource> {
         private final ServerCall<InputStream, SnapshotResponse> call;
 
@@ -202,7 +202,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
     }
 
-    /// An image on its way. Confined to one sender after the other.
+    /// The progress of sending one snapshot. Confined to one sender at a time.
     private static final class Transfer {
         final SnapshotSource source;
         final String what;

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The rule that one branch of a transaction puts a key at most once and does not also delete it, nested
-/// transactions included. The two branches of one nested transaction exclude each other, so they may put the
-/// same key. Deletions may overlap.
+/// Checks that a branch of a transaction, including nested transactions, puts each key at most once and does not also
+/// delete it. The two branches of a nested transaction are mutually exclusive, so they may put the same key. Deletions
+/// may overlap.
 ///
 /// ```
 /// put a, put a                     refused
@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 /// put a, txn{ then: put a }        refused
 /// put b, delete [a, \0)            fine, unless the put keeps value or lease
 /// ```
-/// The end of a deletion counts literally, as in etcd: `\0`, which means "everything from the key on", covers
-/// nothing here. But a put that keeps what the key has needs the key, and Go members end where it is gone.
-/// Confined to one check.
+///
+/// As in etcd, the range end of a deletion is compared literally: `\0`, which means "all keys from this one on", covers
+/// nothing here. The exception is a put that keeps the current value or lease: it needs the key to exist, and etcd
+/// members crash if it does not. Confined to one check.
 final class TxnKeyValidator {
     /// Of arrays, because they are compared many bytes at a time: clients may choose long keys that are much alike,
     /// and each is looked at again at every depth.

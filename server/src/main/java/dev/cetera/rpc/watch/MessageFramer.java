@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Puts messages one behind the other, as they stand on the wire. Large arrays are not copied, so they must never
-/// change. Confined to whoever fills it.
+/// Concatenates messages in gRPC's wire format. Large arrays are referenced rather than copied, so they must never be
+/// modified. Confined to the thread that fills it.
 final class MessageFramer extends OutputStream {
     private static final int LEAST_BYTES = 512;
 

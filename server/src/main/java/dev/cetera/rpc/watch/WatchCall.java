@@ -22,11 +22,11 @@ import io.grpc.StatusException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// One client's watch call. Its events (messages, readiness, the end) arrive on an event loop and only become
-/// commands for the [WatchDispatcher]; everything that is done to the call is done by whoever turns that, so its
-/// order is the hub's order.
+/// One client's watch stream. Its events (messages, readiness, termination) arrive on an event loop and are only queued
+/// as commands for the [WatchDispatcher]. All operations on the call run on the dispatcher's thread, so they keep the
+/// hub's order.
 ///
-/// The client's half-close means nothing: events keep flowing until the call is cancelled.
+/// A half-close by the client is ignored: events flow until the call is cancelled.
 final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
     /// Go's form of the error; clients look for it.
     private static final String DENIED =

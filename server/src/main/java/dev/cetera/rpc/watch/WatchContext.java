@@ -4,7 +4,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 
-/// What watching needs to know of the member it runs in. Any thread may call; plain reads of memory.
+/// The member state that watches depend on. Thread-safe; the methods only read memory.
 public interface WatchContext {
     /// For response headers.
     long clusterId();

@@ -21,13 +21,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The work of watching, without a thread or a clock: it owns the [WatchHub] and every watch call, and does some of
-/// what there is to do whenever it is turned. [WatchLoop] turns it by a thread of its own, a simulator in an
-/// order of its own.
+/// The watch state machine, which has no thread or clock of its own. It owns the [WatchHub] and all watch calls, and
+/// does a bounded amount of work in each [#turn]. [WatchLoop] drives it from a dedicated thread, and the simulator in
+/// an order that it chooses.
 ///
-/// Shared: the applier calls [#publish], event loops hand in commands; neither waits. The inbox needs no bound
-/// of its own: a call has at most one request in it (the next is asked for when that is answered) and a few
-/// signals. [#turn] and [#end] are confined to whoever turns it.
+/// Thread-safe for producers: the applier calls [#publish] and event loops submit commands, and neither blocks. The
+/// inbox needs no bound, because each call has at most one request in it (the next is requested after the response) and
+/// a few signals. [#turn] and [#end] are confined to the driving thread.
 public final class WatchDispatcher {
     /// A command for the hub.
     interface Command {
@@ -39,10 +39,10 @@ public final class WatchDispatcher {
         void run(WatchHub hub, WatchStream stream) throws IOException;
     }
 
-    /// Whom it works with.
+    /// The dispatcher's dependencies.
     ///
-    /// @param past reads pages of history, of which there are [#PAGES_AT_ONCE] at most; may run them anywhere
-    /// @param wake called by whoever brings work, after it has brought it; must not block
+    /// @param past runs reads of history pages, at most [#PAGES_AT_ONCE] at a time, on any thread
+    /// @param wake called by a producer after it has submitted work; must not block
     public record Environment(TimeSource time, Executor past, Runnable wake) {}
 
     /// Pages read at once. They are work of lesser urgency than any put.

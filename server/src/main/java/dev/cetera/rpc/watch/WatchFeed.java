@@ -10,14 +10,14 @@ import dev.cetera.watch.WatchLimits;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Where the applier puts every revision's changes. It exists before the store does, because the applier
-/// begins with the store; watching joins it later, when there is a store to read.
+/// Receives each revision's changes from the applier. It is created before the store, because the applier starts
+/// together with the store; the watch service joins later, once the store can be read.
 ///
-/// Guarded by itself: by the applier for every revision, and once by [#join]; nobody else ever holds the lock.
+/// Guarded by its own lock, which only the applier (for each revision) and [#join] (once) acquire.
 ///
-/// Why no revision is lost or told twice at the joint: the applier lets the store show a revision before it
-/// comes here. So whatever came before the joint is in the store by then, and its revision is not above the
-/// ring's first; whatever is shown by then but comes later is known by its revision and passed over.
+/// No revision is lost or duplicated at the join, because the applier makes a revision visible in the store before
+/// publishing it here. Every revision published before the join is thus already in the store and is not above the
+/// ring's first revision. One that is visible at the join but published later is recognized by its number and skipped.
 public final class WatchFeed implements ChangeListener {
     @GuardedBy("this")
     private @Nullable WatchDispatcher watching;

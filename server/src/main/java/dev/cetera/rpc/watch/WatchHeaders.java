@@ -2,8 +2,8 @@ package dev.cetera.rpc.watch;
 
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 
-/// Encoded response headers. The last one is kept, because a revision's events go to many watchers one after
-/// the other. Confined to whoever turns [WatchDispatcher].
+/// Encodes response headers and caches the latest, because a revision's events go to many watchers in a row. Confined
+/// to the thread that drives the [WatchDispatcher].
 final class WatchHeaders {
     private final WatchContext member;
     private long revision = -1;

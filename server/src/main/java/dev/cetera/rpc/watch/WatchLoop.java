@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// The threads of watching: "watch" turns [WatchDispatcher]; a few "watch-past" threads read pages of history for
-/// those who are behind, one page at a time and in turn. Shared.
+/// Runs the watch threads. The "watch" thread drives the [WatchDispatcher], and a few "watch-past" threads read history
+/// for watchers that are behind, one page at a time and in turn. Thread-safe.
 public final class WatchLoop {
     private final WatchDispatcher turns;
     private final Consumer<Throwable> fatal;

@@ -12,9 +12,8 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/// A `WatchResponse` on its way to the wire. Of its own it has only the fields before `events`; the events'
-/// bytes are shared with all others who are sent the same, and are copied once at most, into the transport's buffer.
-/// Immutable.
+/// An outgoing `WatchResponse`. It owns only the fields before `events`. The encoded events are shared by all
+/// recipients and are copied at most once, into the transport's buffer. Immutable.
 final class WatchMessage {
     private static final int HEADER = 1;
     private static final int WATCH_ID = 2;

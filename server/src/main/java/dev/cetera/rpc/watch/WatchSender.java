@@ -14,7 +14,7 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The way of a watch call's messages to its client. Confined to whoever turns watching.
+/// Sends a watch call's messages to its client. Confined to the thread that drives the dispatcher.
 sealed interface WatchSender {
     /// Whether there is room. When it says no, the call is told as soon as there is some.
     boolean isReady();
@@ -44,9 +44,10 @@ sealed interface WatchSender {
         return new Unbatched(call, room, onTheWay);
     }
 
-    /// To a caller within the member, which takes a message when it is done with the one before, and by gRPC where
-    /// there is no wire. What waits for that is here, where it is counted, and shares its events with all who are
-    /// sent the same. The call's listener is told when more is taken, and flushes.
+    /// Sends messages one at a time: to an in-process caller, which requests each after handling the previous one,
+    /// or through grpc-java if there is no direct connection. Pending messages are queued here, where they are
+    /// accounted for and share their events with other recipients. The call's listener flushes when the client is
+    /// ready for more.
     final class Unbatched implements WatchSender {
         /// Counted for each message beside its bytes.
         private static final long MESSAGE_BYTES = 128;
@@ -108,7 +109,8 @@ sealed interface WatchSender {
         }
     }
 
-    /// What one turn has for a client, in one go: an event of a key that has many watchers is many messages.
+    /// Sends all of a client's messages from one dispatcher turn as a batch, because an event on a key with many
+    /// watchers produces many messages.
     final class Batched implements WatchSender {
         /// Counted for each pass beside its messages: what carries them costs some hundred bytes, and a client that
         /// doesn't read could have small answers on their way by the thousand.

@@ -14,8 +14,8 @@ import io.grpc.ServerServiceDefinition;
 import java.io.InputStream;
 import java.util.List;
 
-/// `etcdserverpb.Watch`. Requests are protobuf messages; responses leave as the bytes that the hub has
-/// prepared. Immutable.
+/// Implements `etcdserverpb.Watch`. Requests are protobuf messages; responses are sent as the bytes that the hub has
+/// encoded. Immutable.
 public final class WatchService {
     private static final MethodDescriptor<InputStream, WatchMessage> WATCH = WatchGrpc.getWatchMethod().toBuilder(
                     RequestParser.BYTES, new Bytes())

@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The methods of some services.
+/// A registry of the methods of the given services.
 final class Services extends HandlerRegistry {
     private final List<ServerServiceDefinition> services;
 

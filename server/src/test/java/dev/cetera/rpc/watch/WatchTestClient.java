@@ -15,7 +15,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// One watch call, message by message.
+/// A test client that drives one watch call, message by message.
 final class WatchTestClient {
     enum Reading {
         AT_ONCE,

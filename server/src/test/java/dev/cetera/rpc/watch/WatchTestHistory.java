@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A store in a list. Revision r is at place r - 2. Guarded by itself.
+/// A list-backed store history, with revision r at index r - 2. Guarded by its own lock.
 final class WatchTestHistory implements HistorySource {
     private final List<Changes> all = new ArrayList<>();
     private final Map<String, KeyValue> current = new HashMap<>();

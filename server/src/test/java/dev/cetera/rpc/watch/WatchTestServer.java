@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// The watch service on a socket, over a store in a list.
+/// The watch service on a socket, backed by an in-memory history.
 final class WatchTestServer implements AutoCloseable, WatchContext {
     static final long CLUSTER = 0xcafe_0000_0000_0001L;
     static final long MEMBER = 0xbeef_0000_0000_0002L;
