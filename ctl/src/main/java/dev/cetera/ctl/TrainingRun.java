@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Runs commands for the JVM to note what a start needs, against the member whose address is given and in a
-/// folder that may be filled.
+/// Runs typical commands so that the JVM can record what startup needs for its AOT cache. It uses the member at the
+/// given address and writes to a scratch directory.
 final class TrainingRun {
     private static final List<String> COMMANDS = List.of(
             "version",

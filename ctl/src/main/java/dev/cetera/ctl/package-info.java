@@ -1,7 +1,11 @@
-/// `ceteractl`: etcdctl 3.3's v3 commands for the JVM. [Main] is the program, [Ctl] one run of it: it reads
-/// the command line ([dev.cetera.ctl.line]), gives the command ([dev.cetera.ctl.command]) what it works with,
-/// and turns its failure into a text and an exit code. Answers of members come as they were sent
-/// ([dev.cetera.ctl.rpc]) and are printed in the form that was asked for ([dev.cetera.ctl.print]).
+/// `ceteractl`, which implements the v3 commands of etcdctl 3.3 on the JVM.
+///
+/// [Main] is the entry point. Start reading at [Ctl], which performs one invocation: it parses the command line
+/// ([dev.cetera.ctl.line]), runs the command ([dev.cetera.ctl.command]) in a session ([dev.cetera.ctl.session]), and
+/// turns a failure into a message and an exit code. Responses are kept as received ([dev.cetera.ctl.rpc]) and printed
+/// in the requested format ([dev.cetera.ctl.print]).
+///
+/// Results and exit codes match etcdctl's, because scripts depend on them.
 @NullMarked
 package dev.cetera.ctl;
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What came of a command line.
+/// The exit code and the output of one command line.
 record CommandResult(int code, String out, String err) {
     static CommandResult line(String... words) {
         return line(Map.of(), words);

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// How long requests took, and why some failed. Guarded by itself.
+/// Collects request latencies and errors. Guarded by its own lock.
 public final class LatencySamples {
     @GuardedBy("this")
     private final List<Long> nanos = new ArrayList<>();

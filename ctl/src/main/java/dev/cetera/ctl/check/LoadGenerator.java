@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Clients that write random keys, each one request after the other.
+/// Generates load with clients that write random keys, each with one request in flight.
 ///
-/// @param clients how many write at the same time
-/// @param keyBytes length of a key behind its prefix
+/// @param clients the number of concurrent clients
+/// @param keyBytes the length of a key, excluding its prefix
 public record LoadGenerator(int clients, ByteString prefix, int keyBytes, LatencySamples samples, Put put) {
     /// Writes one key. Any thread.
     public interface Put {

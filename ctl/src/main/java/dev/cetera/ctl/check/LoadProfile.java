@@ -2,7 +2,7 @@ package dev.cetera.ctl.check;
 
 import java.util.Optional;
 
-/// How much a check asks of a cluster: etcdctl's four sizes of it.
+/// The load that a check puts on a cluster, in etcdctl's four sizes.
 public enum LoadProfile {
     SMALL(150, 10_000, 50),
     MEDIUM(1_000, 100_000, 200),

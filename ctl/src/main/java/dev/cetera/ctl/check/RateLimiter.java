@@ -3,8 +3,8 @@ package dev.cetera.ctl.check;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.OptionalLong;
 
-/// When each write is due: at even intervals until the time is over. Who comes late finds what was missed,
-/// up to a limit, due at once. Guarded by itself.
+/// Schedules writes at even intervals until the run ends. After a delay, the missed writes are due immediately, up to a
+/// limit. Guarded by its own lock.
 public final class RateLimiter {
     private final long intervalNanos;
     private final long backlogNanos;

@@ -1,5 +1,7 @@
-/// What `check` does: a [LoadProfile] is put on a cluster by [LoadGenerator], as fast as a [RateLimiter] lets them, and
-/// judged by its [LatencySamples].
+/// Load generation for the `check` commands.
+///
+/// Start with [LoadGenerator], which applies a [LoadProfile] at the pace of a [RateLimiter] and records
+/// [LatencySamples]. Its clients run concurrently and share the limiter and the samples.
 @NullMarked
 package dev.cetera.ctl.check;
 

@@ -1,5 +1,7 @@
-/// The commands, a class for each group of them. What all of them work with is a [dev.cetera.ctl.session.Session]; what
-/// they can't do is a [dev.cetera.ctl.session.CommandException] with etcdctl's exit code.
+/// The command tree. Start with [Commands], which assembles the commands of the subpackages.
+///
+/// Every command runs with a [dev.cetera.ctl.session.Session] and reports failure by throwing a
+/// [dev.cetera.ctl.session.CommandException] with etcdctl's exit code.
 @NullMarked
 package dev.cetera.ctl.command;
 

@@ -10,7 +10,7 @@ import java.util.List;
 /// @param beforeDashes how many of `words` stood before `--`; all of them if there was none
 /// @param asks what is asked for: the command, or its help
 public record CommandLine<S>(Command<S> command, Flags flags, List<String> words, int beforeDashes, Action asks) {
-    /// What a line asks for.
+    /// The action that a command line requests.
     public enum Action {
         THE_COMMAND,
         HELP

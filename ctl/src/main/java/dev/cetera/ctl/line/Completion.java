@@ -22,7 +22,7 @@ public final class Completion {
 
     private record Choice(String flags, String values) {}
 
-    /// A command and how to get there: each name behind a blank.
+    /// A command and its path from the root, in which each name is preceded by a space.
     private record CommandPath(String path, Command<?> command) {
         List<Flag> flags() {
             return Stream.concat(command.allFlags().stream(), Stream.of(CommandLine.HELP))

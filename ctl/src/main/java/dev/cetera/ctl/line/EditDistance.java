@@ -2,7 +2,7 @@ package dev.cetera.ctl.line;
 
 import java.util.Locale;
 
-/// How many letters two words differ by.
+/// Computes the edit distance between two words.
 final class EditDistance {
     private EditDistance() {}
 

@@ -10,7 +10,7 @@ public final class Help {
 
     private Help() {}
 
-    /// What brought the page up.
+    /// The reason that help is shown.
     public enum Trigger {
         WHEN_ASKED_FOR,
         /// Nothing was asked of a group of commands; its page then also tells how to ask.

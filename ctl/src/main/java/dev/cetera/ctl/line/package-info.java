@@ -1,5 +1,7 @@
-/// Command lines as etcdctl reads them: a tree of [Command]s with [Flag]s, found and read by [CommandLine],
-/// explained by [Help]. What is wrong with a line, and in which words, is etcdctl's too.
+/// Command-line parsing, compatible with etcdctl's.
+///
+/// Start with [CommandLine], which resolves arguments against a tree of [Command]s and their [Flag]s. [Help] and
+/// [Completion] are generated from the same tree. Invalid command lines are rejected with etcdctl's messages.
 @NullMarked
 package dev.cetera.ctl.line;
 

@@ -19,11 +19,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The keys of the v2 API as a member's newest snapshot and the committed entries behind it make them.
+/// The v2 store, rebuilt from a member's latest snapshot and the committed entries after it.
 ///
-/// @param nodes directories, each followed by what is in it, and keys; paths are as clients of v2 write them
-/// @param index of the last committed entry
-/// @param lastV3Index of the last committed entry that changes keys of v3; 0 if there is none in the log
+/// @param nodes the keys and directories, each directory followed by its contents, with paths as v2 clients write them
+/// @param index the index of the last committed entry
+/// @param lastV3Index the index of the last committed entry that changes v3 keys; 0 if the log has none
 public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
     public V2StoreLoader {
         nodes = List.copyOf(nodes);

@@ -1,5 +1,5 @@
-/// Keys of the v2 API made keys of v3, in the directory of a member that does not run, of Cetera or of etcd:
-/// [V2StoreLoader] reads them from the log, [Migration] writes them into the database.
+/// Offline migration of v2 keys to v3, in the data directory of a stopped Cetera or etcd member. [V2StoreLoader] reads
+/// the keys from the snapshot and the WAL, and [Migration] writes them to the backend.
 @NullMarked
 package dev.cetera.ctl.migrate;
 

@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
 import dev.cetera.api.etcdserverpb.AuthUserListResponse;
 import java.util.stream.Collectors;
 
-/// Answers about users and roles.
+/// Formats responses about users and roles.
 public final class AuthPrinter {
     private AuthPrinter() {}
 

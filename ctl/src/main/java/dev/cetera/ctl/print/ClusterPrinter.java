@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Answers about members.
+/// Formats responses about members and endpoints.
 public final class ClusterPrinter {
     private ClusterPrinter() {}
 

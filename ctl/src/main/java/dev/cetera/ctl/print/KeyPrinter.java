@@ -11,7 +11,7 @@ import dev.cetera.api.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Answers about keys.
+/// Formats responses about keys.
 public final class KeyPrinter {
     private KeyPrinter() {}
 

@@ -10,8 +10,8 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Answers about leases. Their JSON has the header's fields among the others, and their protobuf is the header
-/// alone: so etcdctl has it.
+/// Formats responses about leases. As in etcdctl, the JSON format inlines the header's fields, and the protobuf format
+/// contains only the header.
 public final class LeasePrinter {
     private LeasePrinter() {}
 

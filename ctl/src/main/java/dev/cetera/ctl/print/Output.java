@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
 import java.io.PrintStream;
 
-/// Where a command's result goes. Keys and values are written as the bytes that they are. Immutable; lines of
-/// several threads may mix.
+/// The destination of a command's result. Keys and values are written as raw bytes. Immutable; lines from different
+/// threads may interleave.
 public final class Output {
     private final PrintStream stream;
     private final Bytes bytes;

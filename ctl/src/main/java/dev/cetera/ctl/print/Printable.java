@@ -6,9 +6,9 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A command's result in each form that it has. Immutable.
+/// A command's result in each output format that it supports. Immutable.
 ///
-/// @param fields null if there is no such form, as for the others that may be null
+/// @param fields the `fields` format, or null if it is unsupported; the same holds for the other nullable formats
 public record Printable(
         Lines simple,
         @Nullable Lines fields,

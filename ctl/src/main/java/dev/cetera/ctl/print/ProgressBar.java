@@ -28,7 +28,7 @@ public final class ProgressBar implements AutoCloseable {
     @GuardedBy("this")
     private boolean seen;
 
-    /// When there is something to see.
+    /// When the progress bar is displayed.
     public enum Visibility {
         AT_ONCE,
         /// What is done in a moment needs no bar.

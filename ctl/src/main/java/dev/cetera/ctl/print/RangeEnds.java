@@ -2,7 +2,7 @@ package dev.cetera.ctl.print;
 
 import com.google.protobuf.ByteString;
 
-/// Ends of ranges of keys.
+/// Helpers for the ends of key ranges.
 public final class RangeEnds {
     /// As an end none at all, as a key the first there can be.
     public static final ByteString NO_END = ByteString.copyFrom(new byte[1]);

@@ -2,7 +2,7 @@ package dev.cetera.ctl.print;
 
 import java.util.List;
 
-/// Answers about snapshot files.
+/// Formats the status of snapshot files.
 public final class SnapshotPrinter {
     private SnapshotPrinter() {}
 

@@ -1,6 +1,7 @@
-/// What commands print. An [Printable] can be printed in each [Format] that it has; [GoJson], [GoText] and
-/// [Table] write as Go's and etcdctl's libraries do, byte for byte, because scripts read it. What is typed is
-/// [RawText].
+/// Output formatting. Start with [Printable], which holds a result in each [Format] that it supports.
+///
+/// JSON, quoted text and each [Table] match the output of Go's and etcdctl's libraries byte for byte, because scripts
+/// parse them. User input is represented as [RawText].
 @NullMarked
 package dev.cetera.ctl.print;
 

@@ -20,8 +20,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/// Why an endpoint can't be reached, for people: a call only knows that its time ran out, while connecting was
-/// tried again and again. So it is tried once more by hand, as far as a member's first byte.
+/// Explains to the user why an endpoint is unreachable. A failed call reports only an expired deadline, because the
+/// transport keeps reconnecting, so this class connects once more and reads as far as the member's first byte.
 ///
 /// Immutable.
 public final class ConnectionDiagnosis {

@@ -38,7 +38,7 @@ public record Target(
             TlsMode wanted,
             Checks checks) {}
 
-    /// Which connections are encrypted. What an endpoint says by `http://` or `https://` holds in any case.
+    /// Which connections use TLS. An endpoint's explicit `http://` or `https://` scheme always takes precedence.
     public enum TlsMode {
         UNLESS_HTTP,
         FOR_HTTPS

@@ -2,7 +2,7 @@ package dev.cetera.ctl.session;
 
 import org.jspecify.annotations.Nullable;
 
-/// A command that could not be done. The message goes to the error stream behind `Error: `.
+/// Signals that a command failed. The message is printed to standard error after `Error: `.
 public final class CommandException extends Exception {
     private static final long serialVersionUID = 1;
     private final ExitCode exit;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// Programs that commands start. They write where this one writes.
+/// Runs the child processes of commands. They share this process's output streams.
 public final class Exec {
     /// `LC_ALL` as it was for `bin/ceteractl`, which sets another for Java.
     private static final String LOCALE = "CETERA_LC_ALL";

@@ -1,6 +1,6 @@
 package dev.cetera.ctl.session;
 
-/// How the program ends.
+/// The exit codes of the process.
 public enum ExitCode {
     SUCCESS(0),
     ERROR(1),

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Flags that every command takes.
+/// The flags that every command accepts.
 public final class GlobalFlags {
     public static final List<Flag> ALL = List.of(
             Flag.list("endpoints", "127.0.0.1:2379", "gRPC endpoints"),

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 
-/// What signals do to a command that waits.
+/// Defines how signals interrupt a waiting command.
 public final class InterruptibleWait {
     private InterruptibleWait() {}
 

@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/// Asks for passwords, which are not shown: on the terminal, or else from the input, a line each.
+/// Prompts for passwords without echoing them. Reads from the terminal if there is one, and otherwise one line per
+/// password from standard input.
 public final class PasswordPrompt {
     private final Terminal terminal;
 

@@ -1,6 +1,6 @@
 package dev.cetera.ctl.session;
 
-/// Whom a long command tells how far it is.
+/// Receives the progress of a long-running command.
 public interface Progress extends AutoCloseable {
     /// Nobody looks on.
     Progress UNSEEN = new Progress() {

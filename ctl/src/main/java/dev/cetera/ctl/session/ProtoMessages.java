@@ -8,7 +8,7 @@ import dev.cetera.client.Header;
 import dev.cetera.client.KeyValue;
 import dev.cetera.client.WatchBatch;
 
-/// What the client tells in its own types, as the messages that it came in.
+/// Converts the client library's types back to protobuf messages.
 public final class ProtoMessages {
     private ProtoMessages() {}
 

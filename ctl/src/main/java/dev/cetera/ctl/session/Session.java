@@ -30,8 +30,8 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One run of one command: its words and flags, the terminal, and connections, which end with it. Confined to
-/// the thread that runs the command.
+/// The context of one command invocation: its arguments, flags, terminal and connections. The connections close with
+/// the session. Confined to the thread that runs the command.
 public final class Session implements AutoCloseable {
     /// What errors say when no member answered.
     private static final List<String> UNANSWERED = List.of("context deadline exceeded", "unhealthy cluster");

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/// SIGHUP, SIGINT and SIGTERM, for commands that give something back before the program ends. The program then ends
-/// by itself, with a code of its own; only if that takes too long the JVM does it.
+/// Handles SIGHUP, SIGINT and SIGTERM for commands that must release something before they exit. The command then exits
+/// with its own code; the JVM forces the exit only if that takes too long.
 ///
-/// While none of these is open, a signal [ends the program at once][#endProgram]. Confined to the thread that runs
-/// the command; what is opened last is closed first.
+/// While no instance is open, a signal [ends the process immediately][#endProgram]. Confined to the thread that runs
+/// the command; instances are closed in reverse order of opening.
 public final class Signals implements AutoCloseable {
     private static final long TIDY_SECONDS = 10;
 

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/// What a run sees of the process that it is in: its streams and its environment.
+/// The standard streams and the environment of an invocation.
 ///
-/// @param console where passwords are typed; if there is none they are read from `in`
-/// @param echo switches whether what is typed into `in` is shown; does nothing if nobody types
-/// @param width of the terminal, in characters
+/// @param console the console for reading passwords; without one they are read from `in`
+/// @param echo turns the echo of `in` on or off; does nothing if the input is not interactive
+/// @param width the terminal's width in characters
 public record Terminal(
         InputStream in,
         PrintStream out,

@@ -1,5 +1,5 @@
-/// Snapshots as files: [SnapshotStatus] reads what is in one, [Restore] makes a member's directory from one.
-/// Both work without any member, on files of Cetera and of etcd alike.
+/// Offline operations on snapshot files. [SnapshotStatus] inspects a snapshot, and [Restore] creates a data directory
+/// from one. Neither needs a running member, and both accept files from Cetera and from etcd.
 @NullMarked
 package dev.cetera.ctl.snapshot;
 

@@ -11,7 +11,7 @@ import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
 
-/// Whether the cluster asks who one is.
+/// The `auth` commands, which enable and disable authentication.
 public final class AuthCommands {
     private static final String ROOT = "root";
 

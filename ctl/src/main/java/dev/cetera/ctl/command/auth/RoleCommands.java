@@ -20,7 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
-/// What users may do.
+/// The `role` commands, which manage roles and their permissions.
 public final class RoleCommands {
     public static final Command<Session> ROLE = Command.group(
             "role <subcommand>",

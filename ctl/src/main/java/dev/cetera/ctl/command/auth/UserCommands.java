@@ -18,7 +18,7 @@ import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
 
-/// Who may log in.
+/// The `user` commands, which manage users, their passwords and their roles.
 public final class UserCommands {
     public static final Command<Session> USER = Command.group(
             "user <subcommand>",

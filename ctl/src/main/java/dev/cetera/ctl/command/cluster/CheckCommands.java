@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Whether a cluster is fast enough, and what it needs for what it is to hold.
+/// The `check` commands, which measure a cluster's write performance and its memory use for a given amount of data.
 public final class CheckCommands {
     private static final int SECONDS = 60;
     private static final Duration TIDY_LIMIT = Duration.ofSeconds(30);

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// What each endpoint says of itself.
+/// The `endpoint` commands, which report each endpoint's health, status and KV hash.
 public final class EndpointCommands {
     public static final Command<Session> ENDPOINT = Command.group(
             "endpoint <subcommand>",

@@ -15,7 +15,7 @@ import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 import java.util.List;
 
-/// Care of members: alarms, and who leads.
+/// The `alarm` and `move-leader` commands.
 public final class MaintenanceCommands {
     public static final Command<Session> ALARM = Command.group(
             "alarm <subcommand>",

@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Who is in the cluster.
+/// The `member` commands, which list and change the cluster's membership.
 public final class MemberCommands {
     public static final Command<Session> MEMBER = Command.group(
             "member <subcommand>",

@@ -8,7 +8,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 
-/// How much memory the process of the first endpoint has, as it says in its metrics.
+/// Reads the resident memory of the first endpoint's process from its metrics.
 final class MemberMemory {
     private static final String METRIC = "process_resident_memory_bytes ";
 

@@ -22,7 +22,7 @@ import dev.cetera.ctl.session.Signals;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/// An election: to stand in it until a signal comes, or to look on.
+/// The `elect` command, which campaigns in an election until a signal arrives, or observes it.
 public final class ElectCommand {
     public static final Command<Session> ELECT = Command.of(
             "elect <election-name> [proposal]",

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// A lock, held until a program ends, or without one until a signal comes.
+/// The `lock` command, which holds a lock until a given program exits or, without a program, until a signal arrives.
 public final class LockCommand {
     public static final Command<Session> LOCK = Command.of(
             "lock <lockname> [exec-command arg1 arg2 ...]",

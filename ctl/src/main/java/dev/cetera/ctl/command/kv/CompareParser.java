@@ -7,7 +7,7 @@ import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 
-/// Conditions of transactions, as they are typed: `mod("key") > "0"`.
+/// Parses the comparisons of a transaction, such as `mod("key") > "0"`.
 final class CompareParser {
     private CompareParser() {}
 

@@ -12,7 +12,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
 
-/// Keys, read and written one request at a time.
+/// The `get`, `put`, `del` and `compaction` commands.
 public final class KeyCommands {
     public static final Command<Session> GET = Command.of(
             "get [options] <key> [range_end]", "Gets the key or a range of keys", KeyCommands::get, KeyRequests.GET);

@@ -15,7 +15,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
 
-/// What the words and flags of `get`, `put` and `del` ask for, as commands and in transactions.
+/// Builds requests from the arguments and flags of `get`, `put` and `del`, for the commands themselves and for
+/// transactions.
 final class KeyRequests {
     static final Flag[] GET = {
         Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)"),

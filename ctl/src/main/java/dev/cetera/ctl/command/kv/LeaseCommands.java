@@ -24,7 +24,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// Leases.
+/// The `lease` commands.
 public final class LeaseCommands {
     public static final Command<Session> LEASE = Command.group(
             "lease <subcommand>",
@@ -137,11 +137,13 @@ public final class LeaseCommands {
         }
     }
 
+    /// Whether the keep-alive loop continues after an event.
     private enum KeepAliveMode {
         ON,
         NO_FURTHER
     }
 
+    /// A keep-alive event, to be handled on the command's thread.
     private interface KeepAliveEvent {
         KeepAliveMode run() throws CommandException;
     }

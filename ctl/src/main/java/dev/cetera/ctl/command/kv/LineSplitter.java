@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Lines that are typed into interactive commands, cut into words: those in quotes may have blanks in them. Lines
-/// and words are [RawText].
+/// Splits an input line of an interactive command into arguments. Quoted arguments may contain spaces. Lines and
+/// arguments are [RawText].
 final class LineSplitter {
     /// What is in double quotes is matched without a way back, which would take a stack frame for each character.
     private static final Pattern WORD = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*'|[^'\"\\s]\\S*[^'\"\\s]?");

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Copies keys to another cluster: all that there are, and then every change, for as long as it runs. What one
-/// revision changed at the source becomes one revision of the destination.
+/// The `make-mirror` command, which copies the existing keys to another cluster and then replicates every change for as
+/// long as it runs. Each source revision becomes one revision at the destination.
 public final class MirrorCommand {
     private static final Duration TOLD_EVERY = Duration.ofSeconds(30);
 

@@ -20,8 +20,8 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Transactions, read from the input: conditions, requests if they hold, requests if not, each block ended by
-/// an empty line.
+/// The `txn` command. It reads three blocks from standard input, each ended by an empty line: the comparisons, the
+/// success requests and the failure requests.
 public final class TxnCommand {
     public static final Command<Session> TXN = Command.of(
             "txn [options]",

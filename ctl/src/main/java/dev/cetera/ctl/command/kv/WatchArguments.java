@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// What one watch is asked for: by the command line, by a line that was typed, and by the environment.
+/// The parameters of one watch, taken from the command line, an interactive line and the environment.
 ///
-/// @param exec what is started for each event; empty for nothing
+/// @param exec the command to run for each event; empty for none
 record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
     private static final String KEY = "ETCDCTL_WATCH_KEY";
     private static final String RANGE_END = "ETCDCTL_WATCH_RANGE_END";

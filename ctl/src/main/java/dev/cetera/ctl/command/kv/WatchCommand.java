@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Watches: one from the command line, or any number from lines that are typed.
+/// The `watch` command, which runs one watch from the command line or any number in interactive mode.
 public final class WatchCommand {
     public static final Command<Session> WATCH = Command.of(
             "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",

@@ -17,8 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Databases written anew without what they no longer need: by the members that have them open, or here, in
-/// the directory of one that does not run.
+/// The `defrag` command, which rewrites a backend without its free space: online through running members, or offline in
+/// the data directory of a stopped member.
 public final class DefragCommand {
     private static final Duration TOLD_AFTER = Duration.ofSeconds(1);
     private static final Duration ASKED_EVERY = Duration.ofMillis(50);

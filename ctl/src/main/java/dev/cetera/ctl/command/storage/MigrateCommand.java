@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Keys of the v2 API made keys of v3, in the directory of a member that does not run.
+/// The `migrate` command, which converts v2 keys to v3 keys in the data directory of a stopped member.
 public final class MigrateCommand {
     public static final Command<Session> MIGRATE = Command.of(
             "migrate",

@@ -32,7 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// Snapshots: taken from a member, looked at, and made members of a new cluster.
+/// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster.
 public final class SnapshotCommands {
     public static final Command<Session> SNAPSHOT = Command.group(
             "snapshot <subcommand>",
