@@ -124,7 +124,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         try {
             int _ = whole.drainTo(to);
         } catch (IOException impossible) {
-            throw new UncheckedIOException("memory can't be written", impossible);
+            throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
         }
     }
 
@@ -196,13 +196,13 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void sendMessage(A answer) {
         if (dataBytes() != 0) {
-            throw new IllegalStateException("a second answer to " + method.getMethodDescriptor());
+            throw new IllegalStateException("more than one response to " + method.getMethodDescriptor());
         }
         var whole = method.getMethodDescriptor().streamResponse(answer);
         try {
             messageBytes = whole.available();
         } catch (IOException impossible) {
-            throw new UncheckedIOException("memory can't be measured", impossible);
+            throw new UncheckedIOException("cannot determine the size of an in-memory buffer", impossible);
         }
         message = whole;
     }

@@ -74,7 +74,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
 
     /// Ends a stream whose service has failed.
     void fail(int stream, RuntimeException broken) {
-        var why = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "a service has failed");
+        var why = Http2Exception.streamError(stream, Http2Error.INTERNAL_ERROR, broken, "the service failed");
         connection.onError(ctx, false, why);
     }
 
@@ -109,7 +109,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         } catch (Http2Exception | RuntimeException | OutOfMemoryError broken) {
             // Who was not answered would wait for ever, and the client's table may not be ours any more.
             calls.forEach(DirectCall::dropData);
-            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "answers can't be written");
+            var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "cannot write responses");
             connection.onError(ctx, true, why);
         }
     }

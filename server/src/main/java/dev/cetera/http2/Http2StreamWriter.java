@@ -124,7 +124,7 @@ final class Http2StreamWriter implements DirectConnection {
     private ChannelHandlerContext here() {
         var here = ctx;
         if (here == null) {
-            throw new IllegalStateException("no call has begun");
+            throw new IllegalStateException("no call has started");
         }
         return here;
     }
@@ -434,7 +434,7 @@ final class Http2StreamWriter implements DirectConnection {
             if (left < 0 || last != (left == 0)) {
                 cutOff();
                 pieceGone(this);
-                throw new IllegalStateException("a message is not as long as was said");
+                throw new IllegalStateException("the message length differs from the declared length");
             }
             var before = prefix;
             prefix = null;

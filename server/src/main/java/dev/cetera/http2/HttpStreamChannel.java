@@ -91,7 +91,7 @@ final class HttpStreamChannel extends AbstractChannel {
         var method = headers.method();
         var path = headers.path();
         if (method == null || path == null) {
-            throw malformed("a request without method or path");
+            throw malformed("the request has no method or no path");
         }
         try {
             var request = new DefaultHttpRequest(
@@ -299,7 +299,7 @@ final class HttpStreamChannel extends AbstractChannel {
         return new AbstractUnsafe() {
             @Override
             public void connect(SocketAddress remote, @Nullable SocketAddress local, ChannelPromise promise) {
-                promise.setFailure(new IllegalStateException("a stream is connected already"));
+                promise.setFailure(new IllegalStateException("the stream is already connected"));
             }
         };
     }
@@ -321,7 +321,7 @@ final class HttpStreamChannel extends AbstractChannel {
 
     @Override
     protected void doBind(SocketAddress local) {
-        throw new IllegalStateException("a stream has no address of its own");
+        throw new IllegalStateException("a stream cannot be bound to an address");
     }
 
     @Override

@@ -101,7 +101,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings read) throws Http2Exception {
         settings.stop();
         if (++settingsRead > MAX_SETTINGS) {
-            throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "settings change all the time");
+            throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS changes");
         }
         super.onSettingsRead(ctx, read);
     }
@@ -130,7 +130,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
                 tellGrpc(ctx, streamId, headers, endStream);
             }
         } else if (pages.size() >= MAX_PAGES) {
-            throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many requests at once");
+            throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many concurrent requests");
         } else {
             var handlers = HttpPipeline.behindTheCodec(
                     lines.pages(), lines.front().get(), lines.times().requestMillis());

@@ -178,7 +178,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     void enter(Channel connection) {
         connection.attr(COUNTED).set(count);
         if (!count.enter(connection, most) && said.compareAndSet(false, true)) {
-            LOG.warning(most + " connections are open, no more can be; raise the limit of open files");
+            LOG.warning(most + " connections are open, which is the maximum; raise the open-file limit");
         }
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
     }

@@ -49,7 +49,7 @@ public final class SocketFiles {
                 Files.deleteIfExists(file);
             }
         } catch (IOException failed) {
-            LOG.warning("cannot remove the socket's file " + address + " (" + failed.getMessage() + ")");
+            LOG.warning("cannot remove socket file " + address + " (" + failed.getMessage() + ")");
         }
     }
 

@@ -66,7 +66,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
     /// A listener threw: nobody may wait for ever.
     private void failed(Thread thread, Throwable thrown) {
-        end(Status.UNKNOWN.withDescription("a call within the member failed").withCause(thrown), new Metadata());
+        end(Status.UNKNOWN.withDescription("in-process call failed").withCause(thrown), new Metadata());
         var to = serverSide;
         if (to != null) {
             to.cancel();
@@ -257,7 +257,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             }
             return message.readAllBytes();
         } catch (IOException unwritable) {
-            throw new UncheckedIOException("a message can't be written", unwritable);
+            throw new UncheckedIOException("cannot serialize the message", unwritable);
         }
     }
 

@@ -29,7 +29,7 @@ public final class InProcessChannel {
             if (stream instanceof ByteArrayMessage bytes) {
                 return bytes.all();
             }
-            throw new IllegalStateException("only for calls within the member");
+            throw new IllegalStateException("supported only for in-process calls");
         }
     };
 

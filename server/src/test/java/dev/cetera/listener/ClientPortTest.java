@@ -552,7 +552,7 @@ final class ClientPortTest {
     void aClientThatChangesItsSettingsAllTheTimeIsCutOff() throws Exception {
         var settings = frame(4, 0, 0, new byte[0]);
         var frames = Collections.nCopies(10_000, settings).toArray(byte[][]::new);
-        assertThat(raw(http2(frames))).contains("settings change all the time");
+        assertThat(raw(http2(frames))).contains("too many SETTINGS changes");
     }
 
     @Test

@@ -200,7 +200,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         noMore = true;
         over();
         if (call != null) {
-            call.cancel("the client is gone", null);
+            call.cancel("the client disconnected", null);
         }
         jsonResponse.drop();
     }
@@ -265,7 +265,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
                 jsonResponse.message(message);
             } else if (call != null) {
                 jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
-                call.cancel("the answer can't be held", null);
+                call.cancel("cannot buffer the response", null);
             }
         });
     }

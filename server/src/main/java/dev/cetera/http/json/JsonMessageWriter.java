@@ -36,7 +36,7 @@ final class JsonMessageWriter {
     /// Goes on with the next part, when it [#isWaiting] for one.
     void add(byte[] part) {
         if (!isWaiting()) {
-            throw new IllegalStateException("the part before is not written yet");
+            throw new IllegalStateException("the previous chunk has not been written yet");
         }
         in = reading(part);
     }
@@ -51,7 +51,7 @@ final class JsonMessageWriter {
         try {
             return !complete && in.isAtEnd();
         } catch (IOException impossible) {
-            throw new UncheckedIOException("memory can't be read", impossible);
+            throw new UncheckedIOException("cannot read from an in-memory buffer", impossible);
         }
     }
 
@@ -69,7 +69,7 @@ final class JsonMessageWriter {
         try {
             over = !fields.writeNext(in, out);
         } catch (IOException broken) {
-            throw new UncheckedIOException("a service's answer can't be read", broken);
+            throw new UncheckedIOException("cannot parse the service's response", broken);
         }
     }
 
@@ -142,7 +142,7 @@ final class JsonMessageWriter {
                 var known = field.getEnumType().findValueByNumber(number);
                 JsonText.ascii(out, known == null ? Integer.toString(number) : "\"" + known.getName() + "\"");
             }
-            default -> throw new IOException("no such field in an answer: " + field.getFullName());
+            default -> throw new IOException("unsupported field in a response: " + field.getFullName());
         }
     }
 }

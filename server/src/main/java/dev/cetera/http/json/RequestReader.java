@@ -118,7 +118,7 @@ final class RequestReader {
             case STRING -> "";
             case BYTE_STRING -> ByteString.EMPTY;
             case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown(0);
-            default -> throw new IllegalStateException("no such element in a request: " + field);
+            default -> throw new IllegalStateException("unsupported element type in a request: " + field);
         };
     }
 
@@ -140,7 +140,7 @@ final class RequestReader {
             case STRING -> string(in);
             case BYTES ->
                 dialect == Dialect.V3_3 && ONCE_STRINGS.contains(field.getFullName()) ? utf8(string(in)) : bytes(in);
-            default -> throw new IllegalStateException("no such field in a request: " + field);
+            default -> throw new IllegalStateException("unsupported field type in a request: " + field);
         };
     }
 

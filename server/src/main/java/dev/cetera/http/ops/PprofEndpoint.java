@@ -30,10 +30,10 @@ final class PprofEndpoint implements Handler {
             <p>/debug/pprof/</p>
             <table>
             <tr><td><a href="profile?seconds=30">profile</a></td>
-                <td>what the process does in the seconds to come, as a recording of the JDK Flight Recorder</td></tr>
+                <td>a JDK Flight Recorder recording of the given number of seconds</td></tr>
             <tr><td><a href="goroutine?debug=2">goroutine</a></td><td>the stacks of all threads</td></tr>
             <tr><td><a href="heap?debug=1">heap</a></td>
-                <td>objects by class; with gc=1 after a collection, which stops the member for a while</td></tr>
+                <td>objects by class; gc=1 runs a garbage collection first, which pauses the member</td></tr>
             <tr><td><a href="cmdline">cmdline</a></td><td>how the process was started</td></tr>
             </table></body></html>
             """;
@@ -56,7 +56,7 @@ final class PprofEndpoint implements Handler {
                 default -> Response.error(404, "Unknown profile").with("X-Go-Pprof", "1");
             };
         } catch (IOException | JMException | ParseException failed) {
-            return Response.error(500, "Could not make the profile: " + failed.getMessage());
+            return Response.error(500, "Could not create the profile: " + failed.getMessage());
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
             return Response.error(503, "The member is stopping");
@@ -96,11 +96,11 @@ final class PprofEndpoint implements Handler {
     private Response profile(Request request) throws IOException, ParseException, InterruptedException {
         var asked = parameter(request, "seconds", String.valueOf(DEFAULT_SECONDS));
         if (!asked.matches("[0-9]{1,4}")) {
-            return Response.error(400, "seconds=" + asked + " is no number of seconds");
+            return Response.error(400, "seconds=" + asked + " is not a valid number of seconds");
         }
         long seconds = asked.equals("0") ? DEFAULT_SECONDS : Math.min(MAX_SECONDS, Long.parseLong(asked));
         if (!recording.compareAndSet(false, true)) {
-            return Response.error(500, "Could not make the profile: another one is under way");
+            return Response.error(500, "Could not create the profile: another one is in progress");
         }
         var file = Files.createTempFile("cetera-profile", ".jfr");
         try (var running = new Recording(Configuration.getConfiguration("profile"))) {

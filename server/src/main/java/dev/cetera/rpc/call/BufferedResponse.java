@@ -26,7 +26,7 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
         try {
             int _ = ((Drainable) message).drainTo(cut);
         } catch (IOException impossible) {
-            throw new UncheckedIOException("memory can't be written", impossible);
+            throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
         }
         this.pieces = cut.pieces;
         this.whenGone = whenGone;

@@ -31,7 +31,7 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
 
         @Override
         public RangeEncoder parse(InputStream stream) {
-            throw new IllegalStateException("a server does not read range answers");
+            throw new IllegalStateException("the server does not parse range responses");
         }
     };
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// reuse freed pages while the view is open. Guarded by the lock of the stream's sender.
 public final class StreamIdleTimeout {
     /// What such a client is told.
-    public static final Status LOST = Status.RESOURCE_EXHAUSTED.withDescription("nothing was read for too long");
+    public static final Status LOST =
+            Status.RESOURCE_EXHAUSTED.withDescription("the client did not read the stream in time");
 
     private final long millis;
     private final Runnable whenLost;

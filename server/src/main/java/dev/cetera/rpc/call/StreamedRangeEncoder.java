@@ -68,7 +68,7 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
                 reply.writeEnd(coded);
             }
         } catch (IOException impossible) {
-            throw new UncheckedIOException("a piece is longer than its parts", impossible);
+            throw new UncheckedIOException("the chunk exceeds its computed size", impossible);
         }
         chunkConsumer.piece(piece, coded.getTotalBytesWritten(), left == 0);
     }

@@ -145,7 +145,7 @@ final class InProcessClient {
             if (!status.isOk()) {
                 outcome.failed().accept(status);
             } else if (got == null) {
-                outcome.failed().accept(Status.UNKNOWN.withDescription("no answer"));
+                outcome.failed().accept(Status.UNKNOWN.withDescription("the call ended without a response"));
             } else {
                 outcome.done().accept(got);
             }
@@ -172,7 +172,7 @@ final class InProcessClient {
             @Override
             public void stop() {
                 watchListener.over = true;
-                call.cancel("nobody waits any more", null);
+                call.cancel("the caller cancelled the request", null);
             }
 
             @Override
@@ -202,7 +202,7 @@ final class InProcessClient {
             }
             if (message.getCanceled()) {
                 over = true;
-                call.cancel("its watch has ended", null);
+                call.cancel("the watch ended", null);
                 ended.accept(why(message));
             } else {
                 responses.accept(message);

@@ -44,8 +44,8 @@ final class QueueWaiter {
     /// The result of a successful acquisition.
     ///
     /// @param revision the create revision of the key
-    /// @param entered the point at which the key was written
-    /// @param checked the point at which the key was found to have no predecessor
+    /// @param entered the header of the response that wrote the key
+    /// @param checked the header of the response that showed no earlier key
     record Acquired(ByteString key, long revision, ResponseHeader entered, ResponseHeader checked) {}
 
     private final InProcessClient calls;

@@ -86,7 +86,7 @@ enum AuthPolicy {
         var name = method.getFullMethodName();
         var authPolicy = name.startsWith(PACKAGE) ? OF_METHODS.get(name.substring(PACKAGE.length())) : null;
         if (authPolicy == null) {
-            throw new IllegalStateException("nobody has said when " + name + " asks who calls it");
+            throw new IllegalStateException("no AuthPolicy is defined for method " + name);
         }
         return authPolicy;
     }

@@ -61,7 +61,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
             @Override
             public Chunk parse(InputStream stream) {
-                throw new IllegalStateException("a server does not read range answers");
+                throw new IllegalStateException("the server does not parse range responses");
             }
         };
 
@@ -88,7 +88,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 partial.writeTo(message);
                 return message.toByteArray();
             } catch (IOException impossible) {
-                throw new UncheckedIOException("memory can't be written", impossible);
+                throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
             }
         }
     }

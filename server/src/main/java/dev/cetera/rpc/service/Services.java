@@ -138,7 +138,7 @@ public final class Services extends HandlerRegistry {
         return methods.get(methodName);
     }
 
-    /// A registry that adds further services to these. Immutable.
+    /// A registry that adds further services to a [Services] registry. Immutable.
     private static final class ExtendedRegistry extends HandlerRegistry {
         private final Services first;
         private final List<ServerServiceDefinition> more;

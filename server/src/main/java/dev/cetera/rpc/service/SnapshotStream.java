@@ -253,7 +253,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException absent) {
-            throw new IllegalStateException("every JDK has SHA-256", absent);
+            throw new IllegalStateException("SHA-256 is not available", absent);
         }
     }
 

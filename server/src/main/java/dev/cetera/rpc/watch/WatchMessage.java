@@ -57,7 +57,7 @@ final class WatchMessage {
             }
             out.checkNoSpaceLeft();
         } catch (IOException wrongSize) {
-            throw new IllegalStateException("the size of a watch response was not foreseen", wrongSize);
+            throw new IllegalStateException("the watch response differs from its computed size", wrongSize);
         }
         return new WatchMessage(head, response);
     }

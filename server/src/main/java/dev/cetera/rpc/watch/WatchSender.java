@@ -155,7 +155,7 @@ sealed interface WatchSender {
             try {
                 gathered.add(message);
             } catch (IOException impossible) {
-                throw new UncheckedIOException("memory can't be written", impossible);
+                throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
             }
             int more = gathered.size() - before;
             unsent.addAndGet(before == 0 ? PASS_BYTES + more : more);
