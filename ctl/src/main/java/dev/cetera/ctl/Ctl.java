@@ -41,8 +41,9 @@ public final class Ctl {
             terminal.err().println("unsupported API version " + api);
             if (api.equals("2")) {
                 terminal.err()
-                        .println("(" + Commands.PROGRAM + " has the commands of v3 alone; those of v2 are etcdctl's."
-                                + " Unset ETCDCTL_API or set it to 3.)");
+                        .println(
+                                "(" + Commands.PROGRAM
+                                        + " supports only the v3 commands; use etcdctl for v2. Unset ETCDCTL_API or set it to 3.)");
             }
             return ExitCode.ERROR.code();
         }

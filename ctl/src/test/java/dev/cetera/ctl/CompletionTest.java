@@ -48,9 +48,12 @@ class CompletionTest {
     void theOtherShellsHaveEveryCommandAndEveryFlag() {
         assertThat(completion.zsh())
                 .startsWith("#compdef ceteractl\n")
-                .contains("(\" lease\") commands=('grant:Creates leases' ", "'--write-out:set the output format");
+                .contains(
+                        "(\" lease\") commands=('grant:Creates a lease with a TTL in seconds' ",
+                        "'--write-out:output format");
         assertThat(completion.fish())
-                .contains("complete -c ceteractl -n '__ceteractl_at \" lease\"' -f -a grant -d 'Creates leases'\n")
+                .contains(
+                        "complete -c ceteractl -n '__ceteractl_at \" lease\"' -f -a grant -d 'Creates a lease with a TTL in seconds'\n")
                 .contains("-s w -l write-out -x -a 'fields json protobuf simple table'")
                 .contains("-l cacert -r -d ");
     }

@@ -40,7 +40,7 @@ class CtlTest {
         var commandResult = CommandResult.line("get", "--nosuch");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err()).isEqualTo("Error: unknown flag: --nosuch\n\nError: unknown flag: --nosuch\n");
-        assertThat(commandResult.out()).startsWith("NAME:\n\tget - Gets the key or a range of keys\n");
+        assertThat(commandResult.out()).startsWith("NAME:\n\tget - Reads a key or a range of keys\n");
     }
 
     private static void fails(int code, String error, String... words) {
@@ -101,7 +101,7 @@ class CtlTest {
                 .isEqualTo(new CommandResult(
                         2,
                         "",
-                        closed + ": connection refused (no member serves there)\nError: context deadline exceeded\n"));
+                        closed + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
         assertThat(directory).isEmptyDirectory();
     }
 
@@ -113,13 +113,13 @@ class CtlTest {
                 .isEqualTo(new CommandResult(
                         1,
                         "",
-                        closed + ": connection refused (no member serves there)\nError: context deadline exceeded\n"));
+                        closed + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
     }
 
     @Test
     void commandsMayBeShortenedAndFlagsStandAnywhere() {
         assertThat(CommandResult.line("--hex", "vers", "-w=json").code()).isZero();
-        assertThat(CommandResult.line("lease", "grant", "--help").out()).contains("lease grant - Creates leases");
+        assertThat(CommandResult.line("lease", "grant", "--help").out()).contains("lease grant - Creates a lease");
     }
 
     @Test
@@ -127,7 +127,7 @@ class CtlTest {
         var commandResult = CommandResult.line(Map.of("ETCDCTL_API", "2"), "get", "a");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err())
-                .startsWith("unsupported API version 2\n(ceteractl has the commands of v3 alone");
+                .startsWith("unsupported API version 2\n(ceteractl supports only the v3 commands");
         assertThat(CommandResult.line(Map.of("ETCDCTL_API", "5"), "get", "a").err())
                 .isEqualTo("unsupported API version 5\n");
         assertThat(CommandResult.line(Map.of("ETCDCTL_API", "3"), "version").code())
@@ -163,7 +163,8 @@ class CtlTest {
         var commandResult = CommandResult.line("help", "nosuch");
         assertThat(commandResult.code()).isZero();
         assertThat(commandResult.err()).isEqualTo("Unknown help topic [`nosuch`].");
-        assertThat(commandResult.out()).startsWith("NAME:\n\tceteractl - A simple command line client for etcd3.\n");
+        assertThat(commandResult.out())
+                .startsWith("NAME:\n\tceteractl - A command-line client for Cetera and etcd (v3 API).\n");
     }
 
     @Test

@@ -199,7 +199,8 @@ class OfflineTest {
         log("m", set("/a", "1"), put.setID(1).build().toByteArray(), set("/late", "5"));
         var commandResult = CommandResult.line("migrate", "--data-dir", path("m"));
         assertThat(commandResult.code()).isEqualTo(1);
-        assertThat(commandResult.err()).startsWith("Error: the log has v3 requests that are not in the database yet;");
+        assertThat(commandResult.err())
+                .startsWith("Error: the WAL has v3 requests that are not yet applied to the backend;");
         assertThat(pairs(snap("m").resolve("db"))).isEmpty();
     }
 

@@ -27,11 +27,12 @@ public final class Commands {
     public static final String PROGRAM = "ceteractl";
 
     /// Shows the page of the command that its words name; who runs commands does that.
-    public static final Command<Session> HELP = Command.of("help [command] ", "Help about any command", session -> {});
+    public static final Command<Session> HELP =
+            Command.of("help [command] ", "Shows help for a command", session -> {});
 
     public static final Command<Session> ROOT = Command.group(
             PROGRAM,
-            "A simple command line client for etcd3.",
+            "A command-line client for Cetera and etcd (v3 API).",
             GlobalFlags.ALL,
             List.of(
                     KeyCommands.GET,

@@ -10,12 +10,14 @@ import java.util.List;
 final class CompletionCommand {
     static final Command<Session> COMPLETION = Command.<Session>group(
             "completion <bash|zsh|fish>",
-            "Prints a script for a shell that completes commands and flags",
+            "Prints a shell completion script",
             List.of(),
             List.of(
-                    Command.of("bash", "Prints the script for bash", session -> print(session, all().bash())),
-                    Command.of("zsh", "Prints the script for zsh", session -> print(session, all().zsh())),
-                    Command.of("fish", "Prints the script for fish", session -> print(session, all().fish()))));
+                    Command.of(
+                            "bash", "Prints the completion script for bash", session -> print(session, all().bash())),
+                    Command.of("zsh", "Prints the completion script for zsh", session -> print(session, all().zsh())),
+                    Command.of(
+                            "fish", "Prints the completion script for fish", session -> print(session, all().fish()))));
 
     private CompletionCommand() {}
 
@@ -24,7 +26,7 @@ final class CompletionCommand {
     }
 
     private static void print(Session session, String script) throws CommandException {
-        session.needs(session.words().isEmpty(), "completion takes the name of a shell and nothing else");
+        session.needs(session.words().isEmpty(), "completion takes exactly one argument: the name of a shell");
         session.terminal().out().print(script);
     }
 }

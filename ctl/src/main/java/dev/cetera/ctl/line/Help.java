@@ -37,7 +37,7 @@ public final class Help {
         }
         var own = new ArrayList<>(command.ownFlags());
         if (trigger == Trigger.INSTEAD_OF_A_COMMAND) {
-            own.add(Flag.bool("help", false, "help for " + command.name()).or("h"));
+            own.add(Flag.bool("help", false, "show help for " + command.name()).or("h"));
         }
         options(page, "OPTIONS", own);
         options(page, "GLOBAL OPTIONS", command.flagsFromAbove());

@@ -31,8 +31,8 @@ public final class ConnectionDiagnosis {
     private static final byte[] GREETING =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
-    private static final String WITHOUT_TLS = "no answer in TLS (does it serve without? then http://)";
-    private static final String SILENT = "accepts connections, but does not answer";
+    private static final String WITHOUT_TLS = "no TLS response (use http:// if the endpoint does not serve TLS)";
+    private static final String SILENT = "accepts connections but does not respond";
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
 
@@ -89,9 +89,9 @@ public final class ConnectionDiagnosis {
             try {
                 socket.connect(to, LIMIT_MILLIS);
             } catch (ConnectException e) {
-                return Optional.of("connection refused (no member serves there)");
+                return Optional.of("connection refused (no member is listening)");
             } catch (SocketTimeoutException e) {
-                return Optional.of("no answer (is the address right, and does a firewall let it through?)");
+                return Optional.of("no response (check the address and any firewall)");
             }
             socket.setSoTimeout(LIMIT_MILLIS);
             return encrypted() ? handshake(socket) : greeting(socket);
@@ -134,18 +134,18 @@ public final class ConnectionDiagnosis {
         var text = String.valueOf(reason.getMessage());
         if (text.contains("certification path") || text.contains("trust anchor")) {
             return encryption.authorities() == null
-                    ? "its certificate is signed by an authority that is not known here (name it with --cacert)"
-                    : "its certificate is signed by no authority of " + encryption.authorities();
+                    ? "the server certificate is signed by an unknown authority (specify the CA with --cacert)"
+                    : "the server certificate is not signed by a CA in " + encryption.authorities();
         }
         if (text.contains("Unsupported or unrecognized SSL message") || reason instanceof EOFException) {
             return WITHOUT_TLS;
         }
-        return text.contains("fatal alert") ? refused(text) : "its certificate was not accepted: " + text;
+        return text.contains("fatal alert") ? refused(text) : "the server certificate was rejected: " + text;
     }
 
     private String refused(String alert) {
-        return "it ended the handshake: " + alert
-                + (encryption.certificate() == null ? " (it may want a certificate: --cert and --key)" : "");
+        return "the server aborted the TLS handshake: " + alert
+                + (encryption.certificate() == null ? " (it may require a client certificate: --cert and --key)" : "");
     }
 
     /// A member says something in HTTP/2 when it is greeted in that way.
@@ -166,10 +166,10 @@ public final class ConnectionDiagnosis {
         }
         return Optional.of(
                 encrypted()
-                        ? "it ended the connection"
+                        ? "the server closed the connection"
                                 + (encryption.certificate() == null
-                                        ? " (it may want a certificate: --cert and --key)"
+                                        ? " (it may require a client certificate: --cert and --key)"
                                         : "")
-                        : "what answers is no member, or one that wants TLS (https://, --cacert)");
+                        : "the server is not a member, or it requires TLS (https://, --cacert)");
     }
 }

@@ -18,27 +18,26 @@ import org.jspecify.annotations.Nullable;
 /// The flags that every command accepts.
 public final class GlobalFlags {
     public static final List<Flag> ALL = List.of(
-            Flag.list("endpoints", "127.0.0.1:2379", "gRPC endpoints"),
-            Flag.bool("debug", false, "enable client-side debug logging"),
-            Flag.text("write-out", "simple", "set the output format (fields, json, protobuf, simple, table)")
+            Flag.list("endpoints", "127.0.0.1:2379", "addresses of the members, separated by commas"),
+            Flag.bool("debug", false, "log debug information"),
+            Flag.text("write-out", "simple", "output format: fields, json, protobuf, simple or table")
                     .or("w"),
-            Flag.bool("hex", false, "print byte strings as hex encoded strings"),
-            Flag.duration("dial-timeout", "2s", "dial timeout for client connections"),
-            Flag.duration("command-timeout", "5s", "timeout for short running command (excluding dial timeout)"),
-            Flag.duration("keepalive-time", "2s", "keepalive time for client connections"),
-            Flag.duration("keepalive-timeout", "6s", "keepalive timeout for client connections"),
-            Flag.bool("insecure-transport", true, "disable transport security for client connections"),
-            Flag.bool("insecure-discovery", true, "accept insecure SRV records describing cluster endpoints"),
+            Flag.bool("hex", false, "print keys and values in hexadecimal"),
+            Flag.duration("dial-timeout", "2s", "time limit for establishing a connection"),
+            Flag.duration("command-timeout", "5s", "time limit for a short command, not counting --dial-timeout"),
+            Flag.duration("keepalive-time", "2s", "idle time before a keepalive ping is sent"),
+            Flag.duration("keepalive-timeout", "6s", "time to wait for the response to a keepalive ping"),
+            Flag.bool("insecure-transport", true, "allow connections without TLS"),
+            Flag.bool("insecure-discovery", true, "accept endpoints without TLS from SRV discovery"),
             Flag.bool(
                     "insecure-skip-tls-verify",
                     false,
-                    "skip server certificate verification (CAUTION: this option should be enabled only for testing"
-                            + " purposes)"),
-            Flag.text("cert", "", "identify secure client using this TLS certificate file"),
-            Flag.text("key", "", "identify secure client using this TLS key file"),
-            Flag.text("cacert", "", "verify certificates of TLS-enabled secure servers using this CA bundle"),
-            Flag.text("user", "", "username[:password] for authentication (prompt if password is not supplied)"),
-            Flag.text("discovery-srv", "", "domain name to query for SRV records describing cluster endpoints")
+                    "do not verify the server's certificate (insecure; for testing only)"),
+            Flag.text("cert", "", "client certificate file for TLS"),
+            Flag.text("key", "", "private key file for --cert"),
+            Flag.text("cacert", "", "CA bundle for verifying server certificates"),
+            Flag.text("user", "", "authenticate as name[:password]; prompts if the password is omitted"),
+            Flag.text("discovery-srv", "", "discover the endpoints from this domain's SRV records")
                     .or("d"));
 
     private static final String PREFIX = "ETCDCTL_";

@@ -51,7 +51,7 @@ public final class Signals implements AutoCloseable {
                 var _ = handle(each.getKey(), each.getValue());
             }
         } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException("this JVM does not take signals back", impossible);
+            throw new IllegalStateException("cannot restore the previous signal handler", impossible);
         }
         PUT_ASIDE.clear();
     }

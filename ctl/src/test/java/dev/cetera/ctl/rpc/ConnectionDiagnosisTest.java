@@ -72,10 +72,10 @@ class ConnectionDiagnosisTest {
     @Test
     void aPortThatWantsTlsIsToldFromOneThatDoesNot() throws Exception {
         assertThat(answering(BAD_REQUEST, Target.TlsMode.FOR_HTTPS))
-                .contains("what answers is no member, or one that wants TLS (https://, --cacert)");
+                .contains("the server is not a member, or it requires TLS (https://, --cacert)");
         assertThat(answering(BAD_REQUEST, Target.TlsMode.UNLESS_HTTP))
-                .contains("no answer in TLS (does it serve without? then http://)");
+                .contains("no TLS response (use http:// if the endpoint does not serve TLS)");
         assertThat(answering(new byte[0], Target.TlsMode.UNLESS_HTTP))
-                .contains("no answer in TLS (does it serve without? then http://)");
+                .contains("no TLS response (use http:// if the endpoint does not serve TLS)");
     }
 }

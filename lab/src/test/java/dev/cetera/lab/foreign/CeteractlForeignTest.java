@@ -404,11 +404,9 @@ class CeteractlForeignTest {
     }
 
     /// Without the name of the program, how long it took, and the full stops that 3.4 took from errors. Of a
-    /// page of help what it is about: 3.4 has more flags, and another order.
+    /// help page only the command's name is kept: the descriptions differ, and 3.4 has more flags in another order.
     private static Result plain(Result result) {
-        var out = result.out().startsWith("NAME:\n")
-                ? result.out().lines().limit(2).toList().toString()
-                : result.out();
+        var out = result.out().startsWith("NAME:\n") ? result.out().split(" - ", 2)[0] : result.out();
         return new Result(result.code(), plain(out), plain(result.err()).replaceAll("(?m)\\.$", ""));
     }
 

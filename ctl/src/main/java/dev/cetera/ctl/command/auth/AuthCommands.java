@@ -17,11 +17,11 @@ public final class AuthCommands {
 
     public static final Command<Session> AUTH = Command.group(
             "auth <enable or disable>",
-            "Enable or disable authentication",
+            "Turns authentication on or off",
             List.of(),
             List.of(
-                    Command.of("enable", "Enables authentication", AuthCommands::enable),
-                    Command.of("disable", "Disables authentication", AuthCommands::disable)));
+                    Command.of("enable", "Turns authentication on; the user root must exist", AuthCommands::enable),
+                    Command.of("disable", "Turns authentication off", AuthCommands::disable)));
 
     private AuthCommands() {}
 

@@ -24,33 +24,25 @@ import java.util.Locale;
 public final class RoleCommands {
     public static final Command<Session> ROLE = Command.group(
             "role <subcommand>",
-            "Role related commands",
+            "Manages roles and their permissions",
             List.of(),
             List.of(
-                    Command.of("add <role name>", "Adds a new role", RoleCommands::add),
-                    Command.of("delete <role name>", "Deletes a role", RoleCommands::delete),
-                    Command.of("get <role name>", "Gets detailed information of a role", RoleCommands::get),
-                    Command.of("list", "Lists all roles", RoleCommands::list),
+                    Command.of("add <role name>", "Creates a role with no permissions", RoleCommands::add),
+                    Command.of("delete <role name>", "Removes a role", RoleCommands::delete),
+                    Command.of("get <role name>", "Shows a role's permissions", RoleCommands::get),
+                    Command.of("list", "Prints the name of every role", RoleCommands::list),
                     Command.of(
                             "grant-permission [options] <role name> <permission type> <key> [endkey]",
-                            "Grants a key to a role",
+                            "Gives a role read, write or readwrite access to a key or range",
                             RoleCommands::grant,
-                            Flag.bool("prefix", false, "grant a prefix permission"),
-                            Flag.bool(
-                                    "from-key",
-                                    false,
-                                    "grant a permission of keys that are greater than or equal to the given key using"
-                                            + " byte compare")),
+                            Flag.bool("prefix", false, "cover all keys that start with <key>"),
+                            Flag.bool("from-key", false, "cover all keys from <key> on, in byte order")),
                     Command.of(
                             "revoke-permission <role name> <key> [endkey]",
-                            "Revokes a key from a role",
+                            "Removes a role's permission on a key or range",
                             RoleCommands::revoke,
-                            Flag.bool("prefix", false, "revoke a prefix permission"),
-                            Flag.bool(
-                                    "from-key",
-                                    false,
-                                    "revoke a permission of keys that are greater than or equal to the given key"
-                                            + " using byte compare"))));
+                            Flag.bool("prefix", false, "remove the permission on the prefix <key>"),
+                            Flag.bool("from-key", false, "remove the permission on all keys from <key> on"))));
 
     private RoleCommands() {}
 

@@ -22,33 +22,36 @@ import java.util.List;
 public final class UserCommands {
     public static final Command<Session> USER = Command.group(
             "user <subcommand>",
-            "User related commands",
+            "Manages users and their roles",
             List.of(),
             List.of(
                     Command.of(
                             "add <user name or user:password> [options]",
-                            "Adds a new user",
+                            "Creates a user",
                             UserCommands::add,
-                            Flag.bool("interactive", true, "Read password from stdin instead of interactive terminal")),
-                    Command.of("delete <user name>", "Deletes a user", UserCommands::delete),
+                            Flag.bool(
+                                    "interactive",
+                                    true,
+                                    "prompt for the password; if false, read it from standard input")),
+                    Command.of("delete <user name>", "Removes a user", UserCommands::delete),
                     Command.of(
                             "get <user name> [options]",
-                            "Gets detailed information of a user",
+                            "Shows a user's roles",
                             UserCommands::get,
-                            Flag.bool("detail", false, "Show permissions of roles granted to the user")),
-                    Command.of("list", "Lists all users", UserCommands::list),
+                            Flag.bool("detail", false, "also show the permissions of each role")),
+                    Command.of("list", "Prints the name of every user", UserCommands::list),
                     Command.of(
                             "passwd <user name> [options]",
-                            "Changes password of user",
+                            "Sets a new password for a user",
                             UserCommands::changePassword,
                             Flag.bool(
                                     "interactive",
                                     true,
-                                    "If true, read password from stdin instead of interactive terminal")),
-                    Command.of("grant-role <user name> <role name>", "Grants a role to a user", UserCommands::grant),
+                                    "prompt for the password; if false, read it from standard input")),
+                    Command.of("grant-role <user name> <role name>", "Assigns a role to a user", UserCommands::grant),
                     Command.of(
                             "revoke-role <user name> <role name>",
-                            "Revokes a role from a user",
+                            "Removes a role from a user",
                             UserCommands::revoke)));
 
     private UserCommands() {}

@@ -38,18 +38,17 @@ public final class CheckCommands {
     private static final int CONNECTIONS = 8;
 
     private static final Flag COMPACT =
-            Flag.bool("auto-compact", false, "Compact storage with last revision after test is finished.");
-    private static final Flag DEFRAGMENT =
-            Flag.bool("auto-defrag", false, "Defragment storage after test is finished.");
+            Flag.bool("auto-compact", false, "compact the history to the latest revision after the check");
+    private static final Flag DEFRAGMENT = Flag.bool("auto-defrag", false, "defragment the backend after the check");
 
     public static final Command<Session> CHECK = Command.group(
             "check <subcommand>",
-            "commands for checking properties of the etcd cluster",
+            "Measures a cluster's performance and memory use",
             List.of(),
             List.of(
                     Command.of(
                             "perf [options]",
-                            "Check the performance of the etcd cluster",
+                            "Measures write throughput and latency for 60 seconds",
                             CheckCommands::performance,
                             load("performance check's"),
                             prefix("/etcdctl-check-perf/", "performance check's"),
@@ -57,28 +56,24 @@ public final class CheckCommands {
                             DEFRAGMENT),
                     Command.of(
                                     "datascale [options]",
-                                    "Check the memory usage of holding data for different workloads on a given server"
-                                            + " endpoint.",
+                                    "Measures the memory that a member needs for a given amount of data",
                                     CheckCommands::dataScale,
                                     load("datascale check's"),
                                     prefix("/etcdctl-check-datascale/", "datascale check's"),
                                     COMPACT,
                                     DEFRAGMENT)
                             .telling("""
-                                    If no endpoint is provided, localhost will be used. If multiple endpoints are provided, first endpoint will be used.
+                                    Measures the first of --endpoints, which is the local member by default.
                                     """)));
 
     private CheckCommands() {}
 
     private static Flag load(String whose) {
-        return Flag.text(
-                "load",
-                "s",
-                "The " + whose + " workload model. Accepted workloads: s(small), m(medium), l(large), xl(xLarge)");
+        return Flag.text("load", "s", "the " + whose + " load: s (small), m (medium), l (large) or xl (extra large)");
     }
 
     private static Flag prefix(String initial, String whose) {
-        return Flag.text("prefix", initial, "The prefix for writing the " + whose + " keys.");
+        return Flag.text("prefix", initial, "prefix of the " + whose + " keys");
     }
 
     private static LoadProfile load(Session session) throws CommandException {

@@ -29,26 +29,23 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class EndpointCommands {
     public static final Command<Session> ENDPOINT = Command.group(
             "endpoint <subcommand>",
-            "Endpoint related commands",
-            List.of(Flag.bool("cluster", false, "use all endpoints from the cluster member list")),
+            "Queries individual endpoints",
+            List.of(Flag.bool("cluster", false, "query every member of the cluster, not only --endpoints")),
             List.of(
-                    Command.of(
-                            "health",
-                            "Checks the healthiness of endpoints specified in `--endpoints` flag",
-                            EndpointCommands::health),
+                    Command.of("health", "Reports whether each endpoint is healthy", EndpointCommands::health),
                     Command.<Session>of(
                                     "status",
-                                    "Prints out the status of endpoints specified in `--endpoints` flag",
+                                    "Shows each endpoint's version, database size and Raft state",
                                     EndpointCommands::status)
                             .telling("""
-                                    When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
-                                    The items in the lists are endpoint, ID, version, db size, is leader, raft term, raft index.
+                                    The simple output format is one line per endpoint, with comma-separated fields:
+                                    endpoint, ID, version, database size, whether it is the leader, Raft term, Raft index.
                                     """),
                     Command.of(
                             "hashkv",
-                            "Prints the KV history hash for each endpoint in --endpoints",
+                            "Shows a hash of each endpoint's key-value history",
                             EndpointCommands::hashKv,
-                            Flag.number("rev", 0, "maximum revision to hash (default: all revisions)"))));
+                            Flag.number("rev", 0, "hash the history up to this revision; 0 for all of it"))));
 
     private EndpointCommands() {}
 

@@ -19,15 +19,13 @@ import java.util.List;
 public final class MaintenanceCommands {
     public static final Command<Session> ALARM = Command.group(
             "alarm <subcommand>",
-            "Alarm related commands",
+            "Lists and clears alarms",
             List.of(),
             List.of(
-                    Command.of("disarm", "Disarms all alarms", MaintenanceCommands::disarm),
-                    Command.of("list", "Lists all alarms", MaintenanceCommands::alarms)));
+                    Command.of("disarm", "Clears all active alarms", MaintenanceCommands::disarm),
+                    Command.of("list", "Shows the active alarms", MaintenanceCommands::alarms)));
     public static final Command<Session> MOVE_LEADER = Command.of(
-            "move-leader <transferee-member-id>",
-            "Transfers leadership to another etcd cluster member.",
-            MaintenanceCommands::moveLeader);
+            "move-leader <transferee-member-id>", "Makes another member the leader", MaintenanceCommands::moveLeader);
 
     private MaintenanceCommands() {}
 

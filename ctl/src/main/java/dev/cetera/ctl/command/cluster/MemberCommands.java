@@ -27,32 +27,30 @@ import java.util.List;
 public final class MemberCommands {
     public static final Command<Session> MEMBER = Command.group(
             "member <subcommand>",
-            "Membership related commands",
+            "Manages the members of the cluster",
             List.of(),
             List.of(
                     Command.of(
                             "add <memberName> [options]",
-                            "Adds a member into the cluster",
+                            "Registers a new member with the cluster",
                             MemberCommands::add,
-                            Flag.text("peer-urls", "", "comma separated peer URLs for the new member."),
-                            Flag.bool("learner", false, "indicates if the new member is raft learner")),
-                    Command.of("remove <memberID>", "Removes a member from the cluster", MemberCommands::remove),
+                            Flag.text("peer-urls", "", "the new member's peer URLs, separated by commas"),
+                            Flag.bool("learner", false, "add the member as a non-voting learner")),
+                    Command.of("remove <memberID>", "Removes a member permanently", MemberCommands::remove),
                     Command.of(
                             "update <memberID> [options]",
-                            "Updates a member in the cluster",
+                            "Changes a member's peer URLs",
                             MemberCommands::update,
-                            Flag.text("peer-urls", "", "comma separated peer URLs for the updated member.")),
+                            Flag.text("peer-urls", "", "the member's new peer URLs, separated by commas")),
                     Command.<Session>of(
-                                    "promote <memberID>",
-                                    "Promotes a non-voting member in the cluster",
-                                    MemberCommands::promote)
+                                    "promote <memberID>", "Makes a learner a voting member", MemberCommands::promote)
                             .telling("""
-                                    Promotes a non-voting learner member to a voting one in the cluster.
+                                    Makes a non-voting learner a voting member of the cluster.
                                     """),
-                    Command.<Session>of("list", "Lists all members in the cluster", MemberCommands::list)
+                    Command.<Session>of("list", "Shows the members and their URLs", MemberCommands::list)
                             .telling("""
-                                    When --write-out is set to simple, this command prints out comma-separated member lists for each endpoint.
-                                    The items in the lists are ID, Status, Name, Peer Addrs, Client Addrs.
+                                    The simple output format is one line per member, with comma-separated fields:
+                                    ID, status, name, peer URLs, client URLs.
                                     """)));
 
     private MemberCommands() {}

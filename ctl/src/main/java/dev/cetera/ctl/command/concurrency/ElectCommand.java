@@ -26,9 +26,10 @@ import java.util.concurrent.CompletableFuture;
 public final class ElectCommand {
     public static final Command<Session> ELECT = Command.of(
             "elect <election-name> [proposal]",
-            "Observes and participates in leader election",
+            "Campaigns in an election, or observes it",
             ElectCommand::run,
-            Flag.bool("listen", false, "observation mode").or("l"));
+            Flag.bool("listen", false, "print each leader instead of campaigning")
+                    .or("l"));
 
     private ElectCommand() {}
 

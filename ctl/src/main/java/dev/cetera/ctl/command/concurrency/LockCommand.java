@@ -23,9 +23,9 @@ import java.util.Map;
 public final class LockCommand {
     public static final Command<Session> LOCK = Command.of(
             "lock <lockname> [exec-command arg1 arg2 ...]",
-            "Acquires a named lock",
+            "Holds a lock while a command runs, or until interrupted",
             LockCommand::run,
-            Flag.number("ttl", 10, "timeout for session"));
+            Flag.number("ttl", 10, "TTL of the lock's lease, in seconds"));
 
     private LockCommand() {}
 

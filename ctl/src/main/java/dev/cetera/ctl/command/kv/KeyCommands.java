@@ -15,41 +15,34 @@ import java.io.IOException;
 /// The `get`, `put`, `del` and `compaction` commands.
 public final class KeyCommands {
     public static final Command<Session> GET = Command.of(
-            "get [options] <key> [range_end]", "Gets the key or a range of keys", KeyCommands::get, KeyRequests.GET);
+            "get [options] <key> [range_end]", "Reads a key or a range of keys", KeyCommands::get, KeyRequests.GET);
     public static final Command<Session> PUT = Command.of(
                     "put [options] <key> <value> (<value> can also be given from stdin)",
-                    "Puts the given key into the store",
+                    "Sets the value of a key",
                     KeyCommands::put,
                     KeyRequests.PUT)
             .telling("""
-                    Puts the given key into the store.
+                    Sets the value of a key.
 
-                    When <value> begins with '-', <value> is interpreted as a flag.
-                    Insert '--' for workaround:
+                    If <value> is omitted and --ignore-value is not set, the value is read from standard input:
+
+                    $ cat file | put <key>
+
+                    A value that starts with '-' would be parsed as a flag. Put '--' before it:
 
                     $ put <key> -- <value>
                     $ put -- <key> <value>
-
-                    If <value> isn't given as a command line argument and '--ignore-value' is not specified,
-                    this command tries to read the value from standard input.
-
-                    If <lease> isn't given as a command line argument and '--ignore-lease' is not specified,
-                    this command tries to read the value from standard input.
-
-                    For example,
-                    $ cat file | put <key>
-                    will store the content of the file to <key>.
                     """);
     public static final Command<Session> DELETE = Command.of(
             "del [options] <key> [range_end]",
-            "Removes the specified key or range of keys [key, range_end)",
+            "Deletes a key, or the keys in [key, range_end)",
             KeyCommands::delete,
             KeyRequests.DELETE);
     public static final Command<Session> COMPACTION = Command.of(
             "compaction [options] <revision>",
-            "Compacts the event history in etcd",
+            "Discards the history before a revision",
             KeyCommands::compact,
-            Flag.bool("physical", false, "'true' to wait for compaction to physically remove all old revisions"));
+            Flag.bool("physical", false, "wait until the old revisions are removed from the backend"));
 
     private KeyCommands() {}
 

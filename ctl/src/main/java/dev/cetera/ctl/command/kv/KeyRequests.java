@@ -19,26 +19,26 @@ import java.util.Locale;
 /// transactions.
 final class KeyRequests {
     static final Flag[] GET = {
-        Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)"),
-        Flag.text("order", "", "Order of results; ASCEND or DESCEND (ASCEND by default)"),
-        Flag.text("sort-by", "", "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION"),
-        Flag.number("limit", 0, "Maximum number of results"),
-        Flag.bool("prefix", false, "Get keys with matching prefix"),
-        Flag.bool("from-key", false, "Get keys that are greater than or equal to the given key using byte compare"),
-        Flag.number("rev", 0, "Specify the kv revision"),
-        Flag.bool("keys-only", false, "Get only the keys"),
-        Flag.bool("print-value-only", false, "Only write values when using the \"simple\" output format")
+        Flag.text("consistency", "l", "read consistency: l (linearizable) or s (serializable)"),
+        Flag.text("order", "", "sort direction: ASCEND (the default) or DESCEND"),
+        Flag.text("sort-by", "", "field to sort by: CREATE, KEY, MODIFY, VALUE or VERSION"),
+        Flag.number("limit", 0, "return at most this many keys; 0 for no limit"),
+        Flag.bool("prefix", false, "read all keys that start with <key>"),
+        Flag.bool("from-key", false, "read all keys from <key> on, in byte order"),
+        Flag.number("rev", 0, "read at this revision; 0 for the latest"),
+        Flag.bool("keys-only", false, "omit the values"),
+        Flag.bool("print-value-only", false, "omit the keys (simple output format only)")
     };
     static final Flag[] PUT = {
-        Flag.text("lease", "0", "lease ID (in hexadecimal) to attach to the key"),
-        Flag.bool("prev-kv", false, "return the previous key-value pair before modification"),
-        Flag.bool("ignore-value", false, "updates the key using its current value"),
-        Flag.bool("ignore-lease", false, "updates the key using its current lease")
+        Flag.text("lease", "0", "attach the key to this lease (hexadecimal ID)"),
+        Flag.bool("prev-kv", false, "also print the key's previous value"),
+        Flag.bool("ignore-value", false, "keep the key's current value"),
+        Flag.bool("ignore-lease", false, "keep the key's current lease")
     };
     static final Flag[] DELETE = {
-        Flag.bool("prefix", false, "delete keys with matching prefix"),
-        Flag.bool("prev-kv", false, "return deleted key-value pairs"),
-        Flag.bool("from-key", false, "delete keys that are greater than or equal to the given key using byte compare")
+        Flag.bool("prefix", false, "delete all keys that start with <key>"),
+        Flag.bool("prev-kv", false, "also print the deleted keys and values"),
+        Flag.bool("from-key", false, "delete all keys from <key> on, in byte order")
     };
 
     private KeyRequests() {}

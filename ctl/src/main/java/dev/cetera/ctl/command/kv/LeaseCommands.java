@@ -28,25 +28,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 public final class LeaseCommands {
     public static final Command<Session> LEASE = Command.group(
             "lease <subcommand>",
-            "Lease related commands",
+            "Manages leases",
             List.of(),
             List.of(
-                    Command.of("grant <ttl>", "Creates leases", LeaseCommands::grant),
-                    Command.of("revoke <leaseID>", "Revokes leases", LeaseCommands::revoke),
+                    Command.of("grant <ttl>", "Creates a lease with a TTL in seconds", LeaseCommands::grant),
+                    Command.of("revoke <leaseID>", "Revokes a lease and deletes its keys", LeaseCommands::revoke),
                     Command.of(
                             "timetolive <leaseID> [options]",
-                            "Get lease information",
+                            "Shows a lease's granted and remaining TTL",
                             LeaseCommands::timeToLive,
-                            Flag.bool("keys", false, "Get keys attached to this lease")),
-                    Command.of("list", "List all active leases", LeaseCommands::list),
+                            Flag.bool("keys", false, "also list the lease's keys")),
+                    Command.of("list", "Prints the ID of every active lease", LeaseCommands::list),
                     Command.of(
                             "keep-alive [options] <leaseID>",
-                            "Keeps leases alive (renew)",
+                            "Renews a lease until interrupted",
                             LeaseCommands::keepAlive,
-                            Flag.bool(
-                                    "once",
-                                    false,
-                                    "Resets the keep-alive time to its original value and exits immediately"))));
+                            Flag.bool("once", false, "renew the lease once and exit"))));
 
     private LeaseCommands() {}
 

@@ -31,21 +31,15 @@ public final class MirrorCommand {
 
     public static final Command<Session> MAKE_MIRROR = Command.of(
             "make-mirror [options] <destination>",
-            "Makes a mirror at the destination etcd cluster",
+            "Continuously copies keys to another cluster",
             MirrorCommand::run,
-            Flag.text("prefix", "", "Key-value prefix to mirror"),
-            Flag.text(
-                    "dest-prefix",
-                    "",
-                    "destination prefix to mirror a prefix to a different prefix in the destination cluster"),
-            Flag.bool("no-dest-prefix", false, "mirror key-values to the root of the destination cluster"),
-            Flag.text(
-                    "dest-cert",
-                    "",
-                    "Identify secure client using this TLS certificate file for the destination cluster"),
-            Flag.text("dest-key", "", "Identify secure client using this TLS key file"),
-            Flag.text("dest-cacert", "", "Verify certificates of TLS enabled secure servers using this CA bundle"),
-            Flag.bool("dest-insecure-transport", true, "Disable transport security for client connections"));
+            Flag.text("prefix", "", "copy only the keys with this prefix"),
+            Flag.text("dest-prefix", "", "replace --prefix with this prefix at the destination"),
+            Flag.bool("no-dest-prefix", false, "strip --prefix from the keys at the destination"),
+            Flag.text("dest-cert", "", "client certificate file for the destination"),
+            Flag.text("dest-key", "", "private key file for --dest-cert"),
+            Flag.text("dest-cacert", "", "CA bundle for verifying the destination's certificates"),
+            Flag.bool("dest-insecure-transport", true, "allow connections to the destination without TLS"));
 
     private final Client destination;
     private final int prefixLength;

@@ -25,9 +25,9 @@ import java.util.List;
 public final class TxnCommand {
     public static final Command<Session> TXN = Command.of(
             "txn [options]",
-            "Txn processes all the requests in one transaction",
+            "Runs a transaction read from standard input",
             TxnCommand::run,
-            Flag.bool("interactive", false, "Input transaction in interactive mode")
+            Flag.bool("interactive", false, "prompt for each part of the transaction")
                     .or("i"));
 
     private static final Command<Session> REQUESTS = Command.group(

@@ -30,12 +30,13 @@ import java.util.stream.Collectors;
 public final class WatchCommand {
     public static final Command<Session> WATCH = Command.of(
             "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
-            "Watches events stream on keys or prefixes",
+            "Prints changes to a key or range as they happen",
             WatchCommand::run,
-            Flag.bool("interactive", false, "Interactive mode").or("i"),
-            Flag.bool("prefix", false, "Watch on a prefix if prefix is set"),
-            Flag.number("rev", 0, "Revision to start watching"),
-            Flag.bool("prev-kv", false, "get the previous key-value pair before the event happens"));
+            Flag.bool("interactive", false, "read watch commands from standard input")
+                    .or("i"),
+            Flag.bool("prefix", false, "watch all keys that start with the given key"),
+            Flag.number("rev", 0, "start at this revision; 0 for new changes only"),
+            Flag.bool("prev-kv", false, "also print the previous value with each event"));
 
     private WatchCommand() {}
 

@@ -25,9 +25,9 @@ public final class DefragCommand {
 
     public static final Command<Session> DEFRAG = Command.of(
             "defrag",
-            "Defragments the storage of the etcd members with given endpoints",
+            "Reclaims free space in each endpoint's backend",
             DefragCommand::run,
-            Flag.text("data-dir", "", "Optional. If present, defragments a data directory not in use by etcd."));
+            Flag.text("data-dir", "", "defragment this data directory of a stopped member instead"));
 
     private DefragCommand() {}
 

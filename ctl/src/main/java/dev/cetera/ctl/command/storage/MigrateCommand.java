@@ -20,12 +20,12 @@ import java.util.concurrent.TimeUnit;
 public final class MigrateCommand {
     public static final Command<Session> MIGRATE = Command.of(
             "migrate",
-            "Migrates keys in a v2 store to a mvcc store",
+            "Converts a stopped member's v2 keys to v3 keys",
             MigrateCommand::run,
-            Flag.bool("no-ttl", false, "Do not convert TTL keys"),
-            Flag.text("data-dir", "", "Path to the data directory"),
-            Flag.text("wal-dir", "", "Path to the WAL directory"),
-            Flag.text("transformer", "", "Path to the user-provided transformer program"));
+            Flag.bool("no-ttl", false, "skip keys that have a TTL"),
+            Flag.text("data-dir", "", "the member's data directory"),
+            Flag.text("wal-dir", "", "the member's WAL directory"),
+            Flag.text("transformer", "", "program that converts each key, instead of the default conversion"));
 
     private MigrateCommand() {}
 
@@ -70,8 +70,7 @@ public final class MigrateCommand {
             if (tree.lastV3Index() > backend.consistentIndex()) {
                 throw new CommandException(
                         ExitCode.ERROR,
-                        "the log has v3 requests that are not in the database yet; start the member once, and stop"
-                                + " it in peace");
+                        "the WAL has v3 requests that are not yet applied to the backend; start the member and shut it down cleanly first");
             }
             var nodes = tree.nodes();
             if (session.flags().is("no-ttl")) {

@@ -36,44 +36,43 @@ import java.util.function.UnaryOperator;
 public final class SnapshotCommands {
     public static final Command<Session> SNAPSHOT = Command.group(
             "snapshot <subcommand>",
-            "Manages etcd node snapshots",
+            "Saves, inspects and restores snapshots",
             List.of(),
             List.of(
                     Command.of(
                             "save <filename>",
-                            "Stores an etcd node backend snapshot to a given file",
+                            "Saves a snapshot of a member's backend to a file",
                             SnapshotCommands::save),
                     Command.of(
                             "restore <filename> [options]",
-                            "Restores an etcd member snapshot to an etcd directory",
+                            "Creates a member's data directory from a snapshot",
                             SnapshotCommands::restore,
-                            Flag.text("data-dir", "", "Path to the data directory"),
-                            Flag.text("wal-dir", "", "Path to the WAL directory (use --data-dir if none given)"),
+                            Flag.text("data-dir", "", "the member's data directory"),
+                            Flag.text("wal-dir", "", "the member's WAL directory; inside --data-dir if omitted"),
                             Flag.text(
                                     "initial-cluster",
                                     "default=http://localhost:2380",
-                                    "Initial cluster configuration for restore bootstrap"),
+                                    "members of the restored cluster, as name=peer-URL pairs"),
                             Flag.text(
                                     "initial-cluster-token",
                                     "etcd-cluster",
-                                    "Initial cluster token for the etcd cluster during restore bootstrap"),
+                                    "token that distinguishes the restored cluster from others"),
                             Flag.text(
                                     "initial-advertise-peer-urls",
                                     "http://localhost:2380",
-                                    "List of this member's peer URLs to advertise to the rest of the cluster"),
-                            Flag.text("name", "default", "Human-readable name for this member"),
+                                    "URLs at which the other members reach this one"),
+                            Flag.text("name", "default", "this member's name in --initial-cluster"),
                             Flag.bool(
                                     "skip-hash-check",
                                     false,
-                                    "Ignore snapshot integrity hash value (required if copied from data"
-                                            + " directory)")),
+                                    "do not verify the checksum; needed for a file copied from a data directory")),
                     Command.<Session>of(
                                     "status <filename>",
-                                    "Gets backend snapshot status of a given file",
+                                    "Shows the hash, revision, key count and size of a snapshot",
                                     SnapshotCommands::status)
                             .telling("""
-                                    When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
-                                    The items in the lists are hash, revision, total keys, total size.
+                                    The simple output format is one line of comma-separated fields:
+                                    hash, revision, total keys, total size.
                                     """)));
 
     private static final int CHUNK_BYTES = 1 << 16;
