@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-lab</artifactId>
   <name>Cetera lab</name>
-  <description>Proof and measurement: the simulator, load benchmarks and tests with foreign programs.</description>
+  <description>Verification and benchmarks: the simulator, the load generator and interoperability tests.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

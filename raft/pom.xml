@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-raft</artifactId>
   <name>Cetera raft</name>
-  <description>Consensus as a pure machine on records: no threads, clocks, files, sockets or loggers.</description>
+  <description>Raft consensus as a pure state machine, without threads, clocks, files, sockets or loggers.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

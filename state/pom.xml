@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-state</artifactId>
   <name>Cetera state</name>
-  <description>The replicated machine: everything an entry can change, and the single apply that changes it.</description>
+  <description>The replicated state machine: keys, leases, auth, membership, watches and the v2 store.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

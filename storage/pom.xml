@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-storage</artifactId>
   <name>Cetera storage</name>
-  <description>Bytes on disk: the one door to files, the bolt file, the write-ahead log, snapshots.</description>
+  <description>Persistent storage: the file system abstraction, the bolt file, the write-ahead log and snapshots.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

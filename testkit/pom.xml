@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-testkit</artifactId>
   <name>Cetera testkit</name>
-  <description>What the tests of every module share: seeds, waiting, evidence of failures. Knows nothing of Cetera.</description>
+  <description>Test utilities shared by all modules: random seeds, waiting and failure artifacts.</description>
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -1,4 +1,4 @@
-/// Consensus as a pure machine.
+/// Raft consensus as a pure state machine.
 module dev.cetera.raft {
     requires static org.jspecify;
 

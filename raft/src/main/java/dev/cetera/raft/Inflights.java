@@ -2,8 +2,7 @@ package dev.cetera.raft;
 
 import java.util.Arrays;
 
-/// The appends to one peer that are unanswered, each known by its last index, in order. Confined to its
-/// machine.
+/// The unacknowledged appends to one peer, in order, each identified by its last index. Confined to its [Raft].
 final class Inflights {
     private static final int FIRST_CAPACITY = 8;
 

@@ -3,8 +3,8 @@ package dev.cetera.raft;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Takes what the leader of this member's term sends into the log, and says what of it is there (§5.3, §7).
-/// Confined to its machine.
+/// Writes what the leader of the current term sends to the log, and reports how much of it the log holds (§5.3, §7).
+/// Confined to its [Raft].
 final class LogReceiver {
     private final long id;
     private final Log log;

@@ -86,7 +86,7 @@ public sealed interface Message {
     record VoteRequest(long to, long from, long term, Campaign campaign, long lastTerm, long lastIndex)
             implements Message {}
 
-    /// What a reply is about.
+    /// The kind of vote that a reply refers to.
     enum VoteKind {
         PRE_VOTE,
         VOTE

@@ -4,15 +4,14 @@ import dev.cetera.raft.Message.VoteKind;
 import dev.cetera.raft.StepError.Reason;
 import org.jspecify.annotations.Nullable;
 
-/// Finds what no honest member in good health would say: what contradicts itself, or what is committed here.
+/// Detects messages that a correct member would never send: those that contradict themselves or the locally committed
+/// log.
 ///
-/// It looks before anything is changed, so a message is taken as a whole or not at all. A member of etcd stops
-/// where a peer contradicts what it knows; this one goes on without that peer's word. Who lost a part of its
-/// log that it had acknowledged refuses the heartbeats that presume it, campaigns, and so makes the others
-/// elect a leader that finds out anew what it has.
+/// Validation precedes any state change, so a message is accepted entirely or not at all. etcd stops when a peer
+/// contradicts its state; this member drops the message and continues. A member that lost acknowledged entries rejects
+/// the heartbeats that assume them and campaigns, which makes the others elect a leader that probes its log again.
 ///
-/// What comes from outside of the configuration is no reason to object: a member that lags may not know its
-/// leader yet.
+/// A sender outside the configuration is not an error: a lagging member may not know its leader yet.
 final class MessageValidator {
     /// A term may leap up to here at once, like that of a cluster which others had driven up. From there it
     /// takes steps only, so that it never overflows.

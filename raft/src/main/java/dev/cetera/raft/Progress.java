@@ -1,6 +1,6 @@
 package dev.cetera.raft;
 
-/// What the leader knows of one other member. Confined to its machine.
+/// The leader's view of one other member's replication progress. Confined to its [Raft].
 final class Progress {
     final long id;
 

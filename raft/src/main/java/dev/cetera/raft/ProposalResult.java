@@ -1,6 +1,6 @@
 package dev.cetera.raft;
 
-/// What became of a proposal. None of them promises that it will be committed.
+/// The immediate result of a proposal. No result guarantees that the proposal will be committed.
 public sealed interface ProposalResult {
     /// It stands in this leader's log. If another entry is ever committed at `index`, this one is lost.
     record Accepted(long term, long index) implements ProposalResult {}

@@ -13,7 +13,7 @@ final class Quorum {
         OPEN
     }
 
-    /// What one voter has said.
+    /// The vote of one voter.
     enum Vote {
         YES,
         NO,

@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.function.LongUnaryOperator;
 
-/// Reads that wait for the proof that their leader still was one when they arrived (§6.4 of the thesis).
-/// Confined to its machine.
+/// Read requests that wait for confirmation that the leader was still the leader when they arrived (ReadIndex, §6.4 of
+/// the thesis). Confined to its [Raft].
 ///
-/// Reads are gathered into rounds. A round is one broadcast of heartbeats with the round's number as context;
-/// an echo of round n confirms all rounds up to n. Numbers start over with each leadership, which is harmless
-/// since an echo belongs to a term.
+/// Reads are batched into rounds. A round is one heartbeat broadcast with the round number as its context; a response
+/// for round n confirms all rounds up to n. Numbering restarts with each leadership, which is safe because every
+/// response carries its term.
 final class ReadOnlyQueue {
     /// Reads beyond it are dropped, as they are when there is no leader; who asks, asks again.
     private static final int MOST_WAITING = 1 << 14;

@@ -3,7 +3,7 @@ package dev.cetera.raft;
 import java.util.HashMap;
 import java.util.Map;
 
-/// What a member is in its term. What only matters in one role lives only as long as the role.
+/// A member's role in the current term. State that belongs to one role is discarded when the role changes.
 sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Leader {
     /// Follows `leader`, 0 while it isn't known.
     record Follower(long leader) implements RoleState {}

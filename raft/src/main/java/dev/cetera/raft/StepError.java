@@ -1,10 +1,10 @@
 package dev.cetera.raft;
 
-/// Why [Raft#step] refused a message. Nothing has changed and nothing is answered, as if it had been lost. An
-/// honest member in good health never causes one, so it is worth a line in the log, though not one for each.
+/// The reason why [Raft#step] rejected a message. No state changed and no response is sent, as if the message had been
+/// lost. A correct member never causes this error, so it should be logged, with rate limiting.
 ///
-/// @param from the sender, as the message has it
-/// @param text for people
+/// @param from the sender named in the message
+/// @param text a human-readable description
 public record StepError(Reason reason, long from, String text) {
     public enum Reason {
         /// It is for another member, or from nobody.

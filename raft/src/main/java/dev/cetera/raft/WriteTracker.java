@@ -2,18 +2,18 @@ package dev.cetera.raft;
 
 import java.util.ArrayDeque;
 
-/// What has been handed to the disk and what of it is known to be durable. Confined to its machine.
+/// Tracks the writes issued to the disk and which of them are durable. Confined to its [Raft].
 ///
-/// Several writes may be outstanding, and the log may be truncated and grow again under them. Each outstanding
-/// write therefore remembers up to which index the log will be durable once it and all before it are done.
-/// Invariant: no later change of the log has touched an entry up to there. A change at index i lowers every
-/// outstanding promise to i - 1, so a receipt for an overwritten entry proves nothing about the entry that
-/// took its place, even when the replaced one comes back with the same term:
+/// Several writes may be outstanding while the log is truncated and extended again. Each outstanding write therefore
+/// records the index up to which the log will be durable once it and all earlier writes complete. Invariant: no later
+/// change to the log has touched an entry at or below that index. A change at index i lowers every recorded index to i
+/// - 1, so the completion of an overwritten entry proves nothing about its replacement, even if the original entry
+/// returns with the same term:
 ///
 ///     write 1: (5, term 2)   write 2: (5, term 3)   write 3: (5, term 2)
-///     promises up to 4       promises up to 4       promises up to 5
+///     durable up to 4        durable up to 4        durable up to 5
 ///
-/// After receipt 1 the entry is on the disk, but write 2 is about to take it away.
+/// When write 1 completes the entry is on disk, but write 2 is about to overwrite it.
 final class WriteTracker {
     private static final class Outstanding {
         final long sequence;

@@ -1,19 +1,20 @@
-/// Consensus as a pure machine: inputs go in, a [Ready] comes out, nothing else is touched.
+/// Raft consensus as a pure state machine: it consumes inputs, produces a [Ready], and has no other side effects.
 ///
-/// Begin at [Raft]. [MessageValidator] looks at what arrives. [Log] holds the entries since the last snapshot,
-/// [LogReceiver] takes in what a leader sends of them, [WriteTracker] knows what of them is durable, [RoleState] is
-/// what a member is in its term, [Leader] feeds its [Progress]s, each in one mode of [Replication], and counts by the
-/// rules of [Membership] and [Quorum]. [ReadOnlyQueue] are confirmed without touching the log.
+/// Start at [Raft]. [MessageValidator] checks incoming messages. [Log] holds the entries since the last snapshot,
+/// [LogReceiver] appends those that a leader sends, and [WriteTracker] tracks which are durable. [RoleState] is the
+/// member's role in its term. [Leader] keeps a [Progress] for each peer, each in one [Replication] mode, and counts
+/// acknowledgements by the rules of [Membership] and [Quorum]. [ReadOnlyQueue] confirms reads without appending to the
+/// log.
 ///
-/// The rules are those of the Raft paper and thesis with what etcd adds to them: a member that hears from a
-/// leader ignores candidates, a leader that hears from no quorum steps down, and a configuration counts from
-/// the moment when its entry is applied. Section numbers (§) are the paper's. Unlike in the paper, writing
-/// takes time: a write is handed out, and its receipt is an input that comes later. A leader sends entries
-/// while its own disk still works on them, and counts itself only when it is done. Votes and acknowledgements
-/// wait for the disk.
+/// The rules are those of the Raft paper and thesis, with etcd's additions: a member that is in contact with a leader
+/// ignores candidates, a leader that loses contact with a quorum steps down, and a configuration takes effect when its
+/// entry is applied. Section numbers (§) refer to the paper. Unlike in the paper, writes are asynchronous: a write is
+/// an output, and its completion is a later input. A leader sends entries while it is still writing them, and counts
+/// itself toward the quorum only when they are durable. Votes and acknowledgements are sent only after the write
+/// completes.
 ///
-/// Bytes handed in are never modified afterwards, by anyone.
-/// No threads, clocks, files, sockets or loggers live here; the member around it supplies them.
+/// Bytes passed in must never be modified afterwards, by either side. The package has no threads, clocks, files,
+/// sockets or loggers; the enclosing member supplies them.
 @NullMarked
 package dev.cetera.raft;
 

@@ -3,8 +3,8 @@ package dev.cetera.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Member 1, the test being all others. Its disk and its state machine are as fast as can be. Confined to the
-/// test's thread.
+/// Member 1 of a cluster in which the test plays all other members. Writes and applies complete immediately. Confined
+/// to the test thread.
 final class IsolatedMember {
     static final ConfState THREE = ConfState.of(List.of(1L, 2L, 3L));
     static final byte[] DATA = {7};

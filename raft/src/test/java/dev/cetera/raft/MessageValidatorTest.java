@@ -12,7 +12,7 @@ import dev.cetera.raft.StepError.Reason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// What is refused, and that nothing comes of it.
+/// Tests which messages are rejected, and that a rejected message has no effect.
 final class MessageValidatorTest {
     private static void refuses(IsolatedMember member, Reason reason, Message message) {
         member.settle();

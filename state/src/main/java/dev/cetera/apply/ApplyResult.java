@@ -9,7 +9,7 @@ import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import org.jspecify.annotations.Nullable;
 
-/// What one entry did, as far as the shell around the state machine has to act on it.
+/// The effects of one applied entry that the caller of the state machine must act on.
 public sealed interface ApplyResult {
     /// It was applied before the last stop, or says nothing.
     record Nothing() implements ApplyResult {}
@@ -39,7 +39,7 @@ public sealed interface ApplyResult {
     /// A lease and its keys are gone.
     record Revoked(long id, Outcome<? extends Message> outcome, long lease) implements ApplyResult {}
 
-    /// A request of the v2 API, which also carries members' attributes and the cluster version.
+    /// The result of a v2 request. Such requests also carry member attributes and the cluster version.
     record V2Applied(long id) implements ApplyResult {}
 
     /// A change of the membership.

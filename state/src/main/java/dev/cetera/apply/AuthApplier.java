@@ -32,7 +32,7 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the log asks of users and roles. Confined to the applier.
+/// Applies log entries that concern users and roles. Confined to the applier.
 final class AuthApplier {
     /// In the place of a hash: no password fits it, on no member. Not even the empty one, which members of etcd 3.4
     /// propose for a user that is to have none.

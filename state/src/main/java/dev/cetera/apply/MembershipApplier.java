@@ -17,7 +17,7 @@ import dev.cetera.v2.V2Store;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// What the log says of the members, and of the legacy tree that holds them. Confined to the applier.
+/// Applies log entries that concern the membership and the v2 store that holds it. Confined to the applier.
 final class MembershipApplier {
     private final Members members;
     private final V2Store legacy;

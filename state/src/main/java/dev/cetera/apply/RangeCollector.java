@@ -13,9 +13,9 @@ import java.util.Queue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// What a range request keeps of the key-values that it meets: those that its filters let through, in its order,
-/// as many as its limit allows. It holds one more than that at most, and ends early when there is no room for them. A
-/// sort target without an order sorts only what the limit lets through in key order, as in etcd. Confined.
+/// Collects the key-values of a range request: those that pass its filters, in the requested order, up to its limit.
+/// Holds at most limit + 1 of them, and stops early when the memory budget is exhausted. As in etcd, a sort target
+/// without a sort order sorts only the key-values that the limit admits in key order. Confined to one thread.
 final class RangeCollector implements Predicate<KeyValue> {
     private final RangeRequest request;
     private final long limit;

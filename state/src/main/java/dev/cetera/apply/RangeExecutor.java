@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// A range request on the store: fetch, filter, sort, cut to the limit, in this order.
+/// Executes a range request against the store: fetch, filter, sort and truncate to the limit, in that order.
 public final class RangeExecutor {
     /// Where key-values come from: one moment of the store, or a transaction that sees its own changes.
     @FunctionalInterface

@@ -3,9 +3,9 @@ package dev.cetera.apply;
 import dev.cetera.schema.KeyValue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// A share of the heap for answers that are made as a whole: sorted lists, and what transactions and deletions
-/// read. Together they never take more, however many clients ask, and however slowly these read; an answer for
-/// which nothing is left is not made. Shared.
+/// Limits the heap used by responses that are built in full: sorted ranges, and the reads of transactions and deletes.
+/// Their total never exceeds the budget, regardless of how many clients there are or how slowly they read; a response
+/// that does not fit is not built. Thread-safe.
 public final class ResponseMemoryBudget {
     /// An answer of up to so many bytes needs none of it, as a rule; see [StateLimits#freeAnswerBytes].
     public static final long FREE_BYTES = 256 * 1024;
@@ -74,7 +74,8 @@ public final class ResponseMemoryBudget {
         return new Reservation(copies);
     }
 
-    /// What one answer takes while it grows. Confined to whoever makes it, and then to whoever sends it.
+    /// The memory reserved for one response as it grows. Confined to the thread that builds the response, then to
+    /// the one that sends it.
     public final class Reservation implements AutoCloseable {
         private final int copies;
         private long used;

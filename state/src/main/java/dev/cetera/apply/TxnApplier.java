@@ -28,12 +28,13 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Puts, deletions and transactions on the store and the leases. A transaction goes in three passes: all
-/// comparisons, nested ones too, against the state before it; then everything that could be refused; then the
-/// operations in order, which can't fail any more.
+/// Applies puts, deletes and transactions to the store and the leases. A transaction takes three passes: evaluate all
+/// comparisons, including nested ones, against the prior state; check everything that could be rejected; then execute
+/// the operations in order, which can no longer fail.
 ///
-/// What a client reads along the way is bounded: an entry that no memory can answer would end every member, and
-/// again at each start. Which of them can depends on their memory, so what is changed never does.
+/// The data that a transaction reads is bounded, because an entry whose response exceeds the heap would crash every
+/// member, and again on each restart. Whether a member can build the response depends on its memory, so the state
+/// change never depends on that.
 final class TxnApplier {
     /// Of an answer: what was read, and the message.
     private static final int COPIES = 2;

@@ -2,10 +2,10 @@ package dev.cetera.auth;
 
 import dev.cetera.api.etcdserverpb.RequestHeader;
 
-/// On whose account a request runs, as it stands in the header of a proposal. Immutable.
+/// The identity under which a request runs, as recorded in the header of a proposal. Immutable.
 ///
-/// @param user     empty for nobody
-/// @param revision of the rights under which the user was found to be allowed; 0 for nobody
+/// @param user the user name; empty if unauthenticated
+/// @param revision the auth revision at which the request was authorized; 0 if unauthenticated
 public record AuthInfo(String user, long revision) {
     public static final AuthInfo NOBODY = new AuthInfo("", 0);
 

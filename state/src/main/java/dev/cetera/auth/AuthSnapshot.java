@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Who may do what, at one moment. Immutable but for what it remembers of its own answers; shared.
+/// The users' permissions at one auth revision. Thread-safe: immutable except for a cache of its own results.
 ///
-/// All questions are answered with yes (null) while access control is off.
+/// While authentication is disabled, every check succeeds (returns null).
 public final class AuthSnapshot {
     private final boolean enabled;
     private final long revision;

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The users, the roles and whether anybody asks for them: replicated, and kept in three buckets.
+/// The users, the roles and whether authentication is enabled. This state is replicated and stored in three buckets.
 ///
-/// Confined to the applier, except [#now], which reads one volatile field. Every change takes its turn in log
-/// order, raises the revision by one (only [#enable] leaves it), and is stored in the bytes that etcd 3.3
-/// would store, but for the salt of a password. A change that is refused changes nothing.
+/// Confined to the applier, except for [#now], which reads one volatile field. Changes are applied in log order. Each
+/// one increments the revision (except [#enable]) and is stored in the same bytes that etcd 3.3 would store, apart from
+/// password salts. A rejected change has no effect.
 public final class AuthStore {
     /// Where rows are kept.
     public enum Table {

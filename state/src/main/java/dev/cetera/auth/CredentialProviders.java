@@ -2,7 +2,7 @@ package dev.cetera.auth;
 
 import java.security.SecureRandom;
 
-/// How passwords are hashed, and who keeps the tokens. Immutable.
+/// The password hasher and the token listener of the auth store. Immutable.
 public record CredentialProviders(PasswordHasher hashing, TokenListener sessions) {
     /// As etcd hashes; nobody keeps tokens.
     public static CredentialProviders withoutSessions() {

@@ -6,14 +6,14 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A set of keys, as the union of the ranges that a user was granted. Ranges that overlap or touch are one: a
-/// request may span them, whichever roles they come from.
+/// The union of the key ranges granted to a user. Overlapping and adjacent ranges are merged, so a request may span
+/// ranges from different roles.
 ///
-/// A range runs from a key up to an end that is not in it; its end is null where it has none. What is empty or
-/// inverted has no keys. Etcd takes an empty first key for one above all others, and so do we: such a grant
-/// (clients of 3.2 write it for "from the first key on") covers nothing.
+/// A range includes its first key and excludes its end; a null end means unbounded. Empty and inverted ranges contain
+/// no keys. As in etcd, an empty first key sorts above all other keys, so such a grant (which 3.2 clients write to mean
+/// "from the first key on") covers nothing.
 ///
-/// Immutable. Invariant: spans rise, and neither overlap nor touch.
+/// Immutable. Invariant: spans are in ascending order and neither overlap nor touch.
 final class KeyRangeSet {
     static final KeyRangeSet NONE = new KeyRangeSet(List.of());
 

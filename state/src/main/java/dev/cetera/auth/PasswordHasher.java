@@ -2,8 +2,8 @@ package dev.cetera.auth;
 
 import com.google.protobuf.ByteString;
 
-/// Makes and checks password hashes. An argument, because a good hash is slow and needs chance, and a
-/// simulation has neither to spare.
+/// Creates and verifies password hashes. It is injected because a strong hash is slow and needs randomness, and a
+/// simulation can afford neither.
 public interface PasswordHasher {
     /// The hash in the text form that is stored. Takes tens of milliseconds where it is done in earnest.
     ByteString hash(String password);

@@ -6,13 +6,13 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/// The order in which a role lists its permissions: by key, those of one key mostly in the order of their granting.
+/// The order of a role's permissions: by key, and for equal keys mostly in the order in which they were granted.
 ///
-/// A grant replaces an earlier one of the same range only where that is the first of its key; elsewhere it comes
-/// in addition. So does etcd 3.3, and what a role lists is replicated: permissions of one key must stand as Go's
-/// sort leaves them. It first compares elements that are six places apart, so a new permission may send another
-/// one behind all of that one's key. Go did so from 1.6 to 1.18 with up to twelve elements; how it sorts more of
-/// them is not followed here.
+/// As in etcd 3.3, a grant replaces an earlier one for the same range only if that is the first permission with its
+/// key; otherwise it is added. The list is replicated, so permissions with equal keys must be in the order that Go's
+/// unstable sort produces. That sort first compares elements six positions apart, so a new permission may move another
+/// one behind all others with the same key. Go 1.6 to 1.18 sort up to twelve elements this way; their algorithm for
+/// longer lists is not reproduced.
 final class PermissionOrder {
     private static final int GAP = 6;
     private static final int MOST = 12;

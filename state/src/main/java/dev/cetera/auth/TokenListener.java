@@ -1,7 +1,7 @@
 package dev.cetera.auth;
 
-/// Learns, entry by entry, what becomes of the tokens that clients hold. Every member is told the same, so all
-/// know the same tokens. Called on the applier; must not block.
+/// Receives, entry by entry, the changes that affect client tokens. Every member receives the same calls, so all know
+/// the same tokens. Called on the applier thread; must not block.
 public interface TokenListener {
     /// Nobody keeps tokens.
     TokenListener NONE = new TokenListener() {

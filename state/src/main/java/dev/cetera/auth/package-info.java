@@ -1,15 +1,15 @@
-/// Users, roles and what they may do with which keys: etcd's access control by roles. Begin at [AuthStore],
-/// which is replicated and stored; [AuthSnapshot] is one moment of it, which any thread may ask. [Authorization] is
-/// the one place that says what a request needs, at every depth of a transaction: a member asks it before it
-/// proposes anything or reads, and `apply` asks it again before anything is changed.
+/// etcd's role-based access control: users, roles and their permissions on keys. Start at [AuthStore], which is
+/// replicated and persisted. [AuthSnapshot] is a point-in-time view of it that any thread may query. [Authorization] is
+/// the only place that defines the permissions a request requires, at every nesting level of a transaction. A member
+/// checks them before it proposes or reads, and `apply` checks them again before it changes state.
 ///
-/// The two don't ask for the same. What is refused when a request is applied must be refused by all members
-/// alike, those of etcd 3.3 too, so there the rules are theirs, with their gaps; the gaps are closed at the
-/// door, where a member decides for itself. A request that passed the door keeps the revision of the rights it
-/// passed under, and is refused when it is applied under others.
+/// The two checks differ. At apply time all members, including those running etcd 3.3, must reject the same requests,
+/// so etcd 3.3's rules are used, with their gaps. The gaps are closed when a request is received, where each member
+/// decides independently. An admitted request carries the auth revision at which it was authorized, and is rejected if
+/// it is applied at another revision.
 ///
-/// The package stores nothing by itself (it hands rows to `apply`), knows no clock, and tells [TokenListener] what
-/// becomes of tokens.
+/// The package does not write to storage (it returns rows to `apply`) and reads no clock. It reports token changes to a
+/// [TokenListener].
 @NullMarked
 package dev.cetera.auth;
 

@@ -152,9 +152,9 @@ public final class InitialCluster {
         return String.join(",", pairs);
     }
 
-    /// The founding set, equal on all founders.
+    /// The initial membership, identical on all bootstrapping members.
     ///
-    /// @param members by ascending unsigned id
+    /// @param members in ascending order of unsigned ID
     public record Resolved(long clusterId, List<Member> members) {
         public Resolved {
             members = List.copyOf(members);

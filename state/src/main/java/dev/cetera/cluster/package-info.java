@@ -1,12 +1,12 @@
-/// Who belongs to the cluster, and which version the cluster has agreed on.
+/// Cluster membership and the agreed cluster version.
 ///
-/// Begin at [Members]: it keeps both as keys of the legacy tree, where etcd 3.2 to 3.4 look for them, and
-/// changes them when conf changes and member requests are applied. [Membership] is what it knows at one
-/// moment. [MemberId] and [ClusterVersion] hold the rules of ids and versions; [InitialCluster] is the
-/// founding set as an operator writes it, and what a new log begins with.
+/// Start at [Members]. It stores both as keys in the v2 store, where etcd 3.2 to 3.4 expect them, and updates them when
+/// configuration changes and member requests are applied. [Membership] is a point-in-time view. [MemberId] and
+/// [ClusterVersion] define the rules for IDs and versions. [InitialCluster] is the initial membership as an operator
+/// specifies it, and supplies the first entries of a new log.
 ///
-/// Rows for the buckets `members`, `members_removed` and `cluster` are answers ([BucketWrite]): `apply` writes
-/// them.
+/// Rows for the buckets `members`, `members_removed` and `cluster` are returned as [BucketWrite]s, which `apply`
+/// writes.
 @NullMarked
 package dev.cetera.cluster;
 

@@ -9,11 +9,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Whether bytes are a message of a certain type to a reader as strict as etcd's: a known field must have its
-/// own wire type, at every depth. Protobuf for Java files such a field under "unknown" and goes on.
+/// Checks that bytes are a valid message of a given type under etcd's strict parsing: at every depth, a known field
+/// must have its declared wire type. Protobuf for Java would keep a mismatched field as an unknown field and continue.
 ///
-/// It looks at tags and lengths only and allocates nothing; the depth of the recursion is that of the message,
-/// at most [#MAX_DEPTH]. Immutable.
+/// Reads only tags and lengths and does not allocate. Recursion follows the nesting of the message, up to [#MAX_DEPTH].
+/// Immutable.
 final class WireValidator {
     /// Far more nested messages than any member lets a client propose: a Go member's limit is that of
     /// operations, two messages for each of 128 by default.

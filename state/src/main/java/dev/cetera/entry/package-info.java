@@ -1,5 +1,4 @@
-/// What a normal entry of the log holds. [EntryPayload#decode] tells the two kinds of requests apart exactly
-/// as etcd does.
+/// The payload of a normal log entry. [EntryPayload#decode] distinguishes v2 from v3 requests exactly as etcd does.
 @NullMarked
 package dev.cetera.entry;
 

@@ -2,7 +2,7 @@ package dev.cetera.lease;
 
 import dev.cetera.api.Refusal;
 
-/// Answer to a request for a new lease.
+/// The result of a lease grant.
 public sealed interface GrantResult {
     /// The lease exists.
     ///

@@ -7,11 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// The leases that are being counted down, as a binary heap with the earliest deadline on top (ties: smaller
-/// id). Each lease knows its slot, so a renewal moves it in O(log n) without a search. Guarded by the lock of
-/// its [Lessor].
+/// A binary min-heap of the leases that can expire, ordered by deadline and then by ID. Each lease stores its slot, so
+/// a renewal repositions it in O(log n) without a search. Guarded by the lock of its [Lessor].
 ///
-/// Invariants: `heap[i].slot == i` for i below size; no lease comes before its parent, `heap[(i - 1) / 2]`.
+/// Invariants: `heap[i].slot == i` for i below size; no lease sorts before its parent, `heap[(i - 1) / 2]`.
 final class LeaseExpiryHeap {
     static final Comparator<Lease> EARLIEST_FIRST =
             Comparator.<Lease>comparingLong(lease -> lease.deadlineNanos).thenComparingLong(lease -> lease.id);

@@ -11,18 +11,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// All leases of a member, and which key hangs on which.
+/// Holds a member's leases and the keys attached to them.
 ///
-/// Guarded by its own lock, so any thread may call any method; but what is replicated ([#grant], [#forget],
-/// [#attach], [#detach], [#restore]) is changed by the applier thread alone, in log order. Keep-alives,
-/// listings and the expiry check come from other threads. No method holds the lock longer than O(log n),
-/// except [#promote], [#demote], [#restore], the copying part of [#list], the expiry check, and whatever goes
-/// through all keys of a lease.
+/// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#forget], [#attach],
+/// [#detach], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and the expiry
+/// check run on other threads. Methods hold the lock for at most O(log n), except [#promote], [#demote], [#restore],
+/// the copy in [#list], the expiry check, and those that iterate over all keys of a lease.
 ///
-/// Time is an argument: `nowNanos` is any monotonic clock, always the same one.
+/// The caller supplies the time: `nowNanos` may come from any monotonic clock, but always the same one.
 ///
-/// Invariants: a key has at most one lease, and that lease lists it; while primary every lease has a deadline
-/// and is queued, else none is.
+/// Invariants: a key has at most one lease, and that lease lists the key. While the lessor is primary, every lease has
+/// a deadline and is queued; otherwise none is.
 public final class Lessor {
     /// "No lease", in a put and as a key's attachment.
     public static final long NONE = 0;

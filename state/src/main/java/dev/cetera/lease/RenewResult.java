@@ -1,6 +1,6 @@
 package dev.cetera.lease;
 
-/// Answer to a keep-alive.
+/// The result of a lease keep-alive.
 public sealed interface RenewResult {
     /// The countdown starts again.
     ///

@@ -1,10 +1,9 @@
-/// Leases: promises that keys live only as long as somebody keeps asking for them. Begin at [Lessor]. It maps
-/// leases to keys and knows no store: to revoke a lease, `apply` asks here for its keys, deletes them there,
-/// deletes the lease's row in bucket `lease`, then has the lease forgotten.
+/// Leases, which keep keys alive only while a client renews them. Start at [Lessor]. It maps leases to keys and does
+/// not access the store: to revoke a lease, `apply` gets its keys from the lessor, deletes them from the store, deletes
+/// the lease's row in bucket `lease`, and then removes the lease from the lessor.
 ///
-/// What a lease is (id, granted seconds, keys) is replicated and must be equal on every member. When it ends
-/// is not: only the leader, the *primary*, counts down, on its own clock; a new leader starts every lease
-/// afresh.
+/// A lease's ID, granted TTL and keys are replicated and must be identical on every member. Its deadline is not: only
+/// the leader, the *primary*, tracks expiry, on its own clock, and a new leader resets every lease to its full TTL.
 @NullMarked
 package dev.cetera.lease;
 

@@ -2,8 +2,8 @@ package dev.cetera.mvcc;
 
 import java.util.function.Consumer;
 
-/// Where the changes of every revision go, in order, on the thread that applies. Must not block: the store
-/// already shows the revision, and whoever asked for it is answered next.
+/// Receives the changes of every revision, in order, on the applier thread. Must not block: the revision is already
+/// visible in the store, and the client's response is sent next.
 @FunctionalInterface
 public interface ChangeListener extends Consumer<Changes> {
     /// The store's content was replaced as a whole by a later one, which stands at `revision` and is shown

@@ -1,6 +1,6 @@
 package dev.cetera.mvcc;
 
-/// A key that a deletion removed.
+/// A key removed by a delete.
 ///
-/// @param leased whether it was put with a lease
+/// @param leased whether the key was attached to a lease
 public record DeletedKey(byte[] key, boolean leased) {}

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A [History] being gathered, change by change, within bounds. Confined.
+/// Builds a [History] change by change, within size limits. Confined to one thread.
 final class HistoryBuilder {
     private final long revision;
     private final int maxRevisions;

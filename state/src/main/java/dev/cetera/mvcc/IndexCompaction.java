@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The walk over the index that forgets revisions nobody may ask for after a compaction. It only frees memory:
-/// reads refuse those revisions by themselves. Confined to the applier, which takes a few keys at a time.
+/// Walks the index and removes the revisions that a compaction made inaccessible. This only frees memory, because reads
+/// reject compacted revisions independently. Confined to the applier, which processes a few keys at a time.
 final class IndexCompaction {
     private final KeyIndex index;
     private long revision;

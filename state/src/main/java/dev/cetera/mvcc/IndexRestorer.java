@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Makes an index of what a file holds: one scan in revision order. Confined.
+/// Rebuilds the index from the backend in one scan in revision order. Confined to one thread.
 final class IndexRestorer {
     private final Snapshot file;
     private final Path path;

@@ -3,12 +3,12 @@ package dev.cetera.mvcc;
 import dev.cetera.schema.Revision;
 import org.jspecify.annotations.Nullable;
 
-/// One revision of a key, with all older ones behind it: the newest stands for the whole history. Immutable,
-/// so adding one is a single allocation and every reader keeps the history it took.
+/// One revision of a key, linked to all older ones, so that the newest represents the key's whole history. Immutable:
+/// adding a revision is a single allocation, and every reader keeps a stable history.
 ///
-/// Most keys have been put once and never again; for these this class is enough. [Later] is every other
-/// revision. Its `jump` pointers form a skew-binary list (Myers 1983), so that the revision as of some moment
-/// is found in a logarithmic number of steps, however hot the key.
+/// This class suffices for keys that were put only once, which most are. [Later] represents every other revision. Its
+/// `jump` pointers form a skew-binary list (Myers 1983), so finding the version at a given revision takes a logarithmic
+/// number of steps, however often the key changed.
 sealed class KeyVersion permits KeyVersion.Later {
     private static final int TOMBSTONE = 1;
     private static final int LEASED = 2;

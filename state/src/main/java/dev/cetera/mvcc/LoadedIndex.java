@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 
-/// What a file holds of keys, read into memory and not yet shown to anybody. Confined to whoever has it, and
+/// The key index of a backend file, loaded into memory but not yet published to readers. Confined to its owner, and
 /// used once.
 public final class LoadedIndex {
     private final KeyIndex index;

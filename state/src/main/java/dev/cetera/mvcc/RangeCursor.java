@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// The key-values of a range as of one moment, in key order, to be read piece by piece: what nobody has asked
-/// for yet costs no memory. How many there are and how many bytes is known from the start, by a walk through
-/// the index or, where they are filtered or cut, through all of them.
+/// Reads the key-values of a range at one revision, in key order and in chunks, so that unread data uses no memory. The
+/// count and total size are computed up front, by walking the index or, if the key-values are filtered or trimmed, the
+/// key-values themselves.
 ///
-/// It is open from then on, and holds a snapshot of the file: so neither a compaction nor another file comes
-/// in between two pieces, and the file cannot reuse pages meanwhile.
+/// From then until it is closed, the cursor holds a backend snapshot. Neither a compaction nor a replacement of the
+/// file can affect it between chunks, and the file cannot reuse pages in the meantime.
 ///
-/// Shared: any thread may close it, and does not wait for a piece that is being read. Pieces are read one after the
-/// other, by whichever thread.
+/// Thread-safe: any thread may close the cursor, without waiting for a read in progress. Chunks are read sequentially,
+/// on any thread.
 public final class RangeCursor implements Closeable {
     /// What becomes of a key-value in the answer.
     @FunctionalInterface
@@ -36,7 +36,7 @@ public final class RangeCursor implements Closeable {
         KeyValue of(KeyValue stored);
     }
 
-    /// What is known from the start; see the methods of these names.
+    /// The values computed up front; see the cursor's methods of the same names.
     private record Summary(
             long number, long bytes, boolean more, @Nullable List<KeyValue> whole) {}
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// @param revision 0 or less for the newest
 /// @param limit most key-values to return; 0 or less for all
 public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Projection want) {
-    /// What to return beside the number of keys.
+    /// What a query returns in addition to the key count.
     public enum Projection {
         KEY_VALUES,
         /// Key-values with revisions and version alone, which memory always has.

@@ -1,7 +1,7 @@
 package dev.cetera.mvcc;
 
-/// What is known of a range beside its key-values.
+/// The metadata of a range result.
 ///
-/// @param count keys in it, before any limit
-/// @param revision of the store when it was read, whatever revision was asked for
+/// @param count the number of keys in the range, before any limit
+/// @param revision the store's revision at the time of the read, regardless of the requested revision
 public record RangeSummary(long count, long revision) {}

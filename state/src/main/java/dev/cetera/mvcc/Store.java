@@ -182,9 +182,9 @@ public final class Store {
         return view.tail().size();
     }
 
-    /// Something that is read from one moment.
+    /// A read against one consistent view.
     ///
-    /// @param <T> what it comes to
+    /// @param <T> the result type
     @FunctionalInterface
     public interface Reader<T> {
         Outcome<T> from(View view) throws IOException;

@@ -1,8 +1,8 @@
-/// Keys with their history: multi-version concurrency control as etcd's clients know it.
+/// The multi-version key-value store (MVCC), with etcd's semantics.
 ///
-/// Begin at [Store]. The applier changes it through a [WriteTxn]; readers take a [View], which is one moment.
-/// `KeyIndex` knows the revisions of every key, `Tail` the key-values not yet in the bolt file, the file has
-/// all the rest. [Compaction] removes what is no longer asked for.
+/// Start at [Store]. The applier modifies it through a [WriteTxn]; readers take a point-in-time [View]. `KeyIndex`
+/// holds the revisions of every key, `Tail` holds the key-values not yet committed to the bolt file, and the file holds
+/// the rest. [Compaction] removes superseded revisions.
 @NullMarked
 package dev.cetera.mvcc;
 

@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The changes on their way to the file, in order. The applier adds to the open entry, which only it sees;
-/// ending the entry moves them, with its index, to where the committer takes all there are. So what is taken
-/// is always whole entries, and nobody waits for more than a list to be handed over.
+/// The ordered changes that are not yet committed to the backend. The applier adds changes to the open entry, which no
+/// other thread sees. Ending the entry moves them, with its index, to a list that the committer drains. The committer
+/// therefore always takes whole entries, and neither thread waits longer than the handover of a list.
 final class PendingChanges {
     /// Whole entries: their changes and the index of the last one.
     record Batch(List<Change> changes, long bytes, long index) {}

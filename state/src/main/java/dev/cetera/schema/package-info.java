@@ -1,8 +1,8 @@
-/// What a member keeps in its bolt file, bucket by bucket, and the changes on their way there.
+/// The backend: the buckets of a member's bolt file, and the changes waiting to be committed to it.
 ///
-/// Begin at [Backend]: the applier changes memory, the committer writes all that has gathered in one
-/// transaction together with the index of the last entry in it, and readers see both parts as one. [Bucket]
-/// names what there is, [Revision] and [KeyValue] are the key and the value of the one bucket that grows.
+/// Start at [Backend]. The applier makes changes in memory, the committer writes all accumulated changes in one
+/// transaction together with the index of the last entry, and readers see a merged view of both. [Bucket] lists the
+/// buckets. [Revision] and [KeyValue] are the key and value formats of bucket `key`, the one that grows.
 @NullMarked
 package dev.cetera.schema;
 

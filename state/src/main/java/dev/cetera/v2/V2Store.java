@@ -33,10 +33,10 @@ public final class V2Store {
     /// say "none".
     private static final Instant EARLIEST_EXPIRATION = Instant.parse("2000-01-01T00:00:00Z");
 
-    /// How long a written node lives.
+    /// The lifetime of a written node.
     ///
-    /// @param expiration null for ever
-    /// @param refresh    the value is kept and watchers aren't told
+    /// @param expiration the expiry time; null if the node never expires
+    /// @param refresh whether to keep the value and not notify watchers
     private record Ttl(@Nullable Instant expiration, boolean refresh) {
         static final Ttl PERMANENT = new Ttl(null, false);
 

@@ -1,8 +1,8 @@
 package dev.cetera.watch;
 
-/// What the events of one round or page may take beside the changes themselves: previous values, and copies of
-/// short events, which each response has its own of. One deletion may have more of them for all watchers together
-/// than the heap has room for. Confined.
+/// Limits the memory that the events of one round or page use in addition to the changes themselves: previous values,
+/// and the copies of short events that each response holds. Summed over all watchers, these could exceed the heap for a
+/// single delete. Confined to one thread.
 final class EventBudget {
     private long left;
 

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Events on their way into one response. As no revision is divided, and previous values come on top of what has
-/// changed, there may be more of them than can be held: then none are kept. Confined.
+/// Collects the events for one watch response. A revision is never split, and previous values add to its size, so the
+/// events may exceed the memory limit; in that case none are kept. Confined to one thread.
 final class EventCollector {
-    /// What has become of them.
+    /// The state of the collected events.
     enum Status {
         KEPT,
         /// Others, or earlier revisions, have taken what there was: they may come later, by themselves.

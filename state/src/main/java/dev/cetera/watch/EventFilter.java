@@ -2,11 +2,11 @@ package dev.cetera.watch;
 
 import dev.cetera.mvcc.Event;
 
-/// What of a change a watcher wants to see. Immutable.
+/// Selects the events and fields that a watcher receives. Immutable.
 ///
-/// @param puts     whether puts are told
-/// @param deletes  whether deletions are told
-/// @param previous whether the key-value before the change comes along
+/// @param puts whether put events are delivered
+/// @param deletes whether delete events are delivered
+/// @param previous whether events include the previous key-value
 public record EventFilter(boolean puts, boolean deletes, boolean previous) {
     public static final EventFilter ALL = new EventFilter(true, true, false);
 

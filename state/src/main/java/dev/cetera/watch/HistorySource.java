@@ -7,8 +7,7 @@ import dev.cetera.schema.KeyValue;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// The store, as far as watching needs it. Any thread may call; nothing here waits for the applier or makes it
-/// wait.
+/// The read access to the store that watches need. Thread-safe; no call waits for the applier or blocks it.
 public interface HistorySource {
     /// The revision up to which the store is compacted; zero or less when it never was.
     long compacted();

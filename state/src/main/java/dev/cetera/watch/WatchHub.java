@@ -13,10 +13,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// All watchers of a member and where each of them stands; see the package for the invariant.
+/// Holds all watchers of a member and their positions. The package documentation states the invariant.
 ///
-/// Confined to the thread that drives it ("watch"); the pages of [#nextCatchUp] may be read elsewhere. No call
-/// blocks, except that previous values and short gaps may be read from the store.
+/// Confined to the thread that drives it ("watch"); the pages returned by [#nextCatchUp] may be read on other threads.
+/// No call blocks, except to read previous values and short gaps from the store.
 public final class WatchHub {
     private static final String TOO_MUCH = "etcdserver: the events of one revision are too large to be sent at once";
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";

@@ -1,6 +1,6 @@
 package dev.cetera.watch;
 
-/// The client's end of one stream, as the hub sees it. Called by the hub's thread only.
+/// The destination of the responses on one watch stream. Called only on the hub's thread.
 public interface WatchSink {
     /// Whether the transport has room. Once this has answered false, [WatchHub#ready] is called when there is room
     /// again.

@@ -2,7 +2,7 @@ package dev.cetera.watch;
 
 /// One watcher of one stream. Confined to the hub's thread.
 final class Watcher {
-    /// Where a watcher's next events come from.
+    /// The source of a watcher's next events.
     enum Source {
         /// From the next dispatched revision; `next` is implied: the hub's dispatched revision + 1.
         IN_STEP,

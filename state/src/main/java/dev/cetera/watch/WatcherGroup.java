@@ -4,9 +4,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// What is watched, apart from who watches it: all watchers that must be sent the same share one, so that
-/// matching and encoding are done once for all of them. Confined to the hub's thread, but for the range and
-/// view.
+/// The key range and filter shared by all watchers that must receive the same events, so that matching and encoding
+/// happen once per group. Confined to the hub's thread, except for the range and the filter.
 final class WatcherGroup {
     /// Comparable, because clients choose the ranges: many of one hash are found by their order.
     record Key(KeyRange range, EventFilter view) implements Comparable<Key> {

@@ -1,18 +1,18 @@
-/// Watching, as a machine without threads, sockets or clocks.
+/// Watches, as a state machine without threads, sockets or clocks.
 ///
-/// The applier appends each revision's changes to the [EventRing] and is done. Everything else belongs to the
-/// [WatchHub], which one thread drives: it matches changes against [WatcherGroup]s (what is watched, whoever watches
-/// it), and hands every watcher's [Response]s to its stream's [WatchSink].
+/// The applier only appends each revision's changes to the [EventRing]. The [WatchHub], driven by one thread, does the
+/// rest: it matches changes against [WatcherGroup]s (watchers with the same range and filter) and passes each watcher's
+/// [Response]s to its stream's [WatchSink].
 ///
-/// A watcher is **in step** (fed from the ring, revision by revision), **waiting** (for a revision still to
-/// come) or **behind** (a new one that starts in the past, or one whose client does not read). Watchers behind
-/// are fed page by page from the ring or, where that no longer reaches, from the [HistorySource]; a page is a
-/// [CatchUp], which may be read on any thread.
+/// A watcher is **in step** (synced: fed from the ring, revision by revision), **waiting** (for a future revision) or
+/// **behind** (unsynced: it started at a past revision, or its client is not reading). Watchers that are behind are fed
+/// page by page from the ring or, for older revisions, from the [HistorySource]. A page is a [CatchUp] and may be read
+/// on any thread.
 ///
-/// The invariant that makes changing over exact: every watcher has one number, the next revision it has not
-/// been given. All that matches below it has been handed to its stream, nothing at or above it has. Only the
-/// hub's thread moves that number, together with the hand-over, so a revision reaches a watcher through the
-/// ring or through a page, never both and never neither.
+/// One invariant makes the transitions exact: each watcher stores the next revision that it has not received. Every
+/// matching event below that revision has been passed to its stream, and none at or above it. Only the hub's thread
+/// advances the revision, together with the delivery, so each revision reaches a watcher exactly once, through either
+/// the ring or a page.
 @NullMarked
 package dev.cetera.watch;
 

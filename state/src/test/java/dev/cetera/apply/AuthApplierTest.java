@@ -52,7 +52,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Users, roles and permissions as entries of the log.
+/// Tests log entries that change users, roles and permissions.
 class AuthApplierTest {
     private Machine machine;
 

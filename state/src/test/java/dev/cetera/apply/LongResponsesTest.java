@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Transactions that ask for more than there is room for. Each entry of the log is carried out by every member, and
-/// again after a restart: what one of them can't answer must not end them all.
+/// Tests transactions whose responses exceed the memory budget. Every member applies every entry, and again after a
+/// restart, so a response that is too large must not crash them.
 final class LongResponsesTest {
     private static final int KEYS = 10;
     private static final String VALUE = "v".repeat(100_000);

@@ -1,4 +1,4 @@
-/// Tests of the state machine on a disk in memory.
+/// Tests of the state machine on an in-memory disk.
 @NullMarked
 package dev.cetera.apply;
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What [Lessor] does, in the slowest and plainest way.
+/// A simple, unoptimized reference implementation of [Lessor].
 final class ReferenceLessor {
     private static final long SECOND = 1_000_000_000L;
 

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The obvious store: a list of all changes there ever were, walked from the beginning for every question.
+/// A reference store: a list of all changes, scanned from the start for every query.
 final class ReferenceStore {
     /// @param kv null for a tombstone
     record Change(long main, int sub, byte[] key, @Nullable KeyValue kv) {}

@@ -22,9 +22,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// The store against the [ReferenceStore] that is too simple to be wrong, through random lives with commits,
-/// compactions, restarts and crashes. A life is one seed; the log of entries survives every crash, as the WAL
-/// would.
+/// Compares the store with [ReferenceStore] over random sequences of commits, compactions, restarts and crashes. Each
+/// sequence comes from one seed. The entry log survives every crash, as the WAL would.
 class StoreModelTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1500);
     private static final Path DIRECTORY = Path.of("/data");

@@ -11,7 +11,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Random lives of a hub. The obvious twin of a watcher is a filter over everything that ever happened.
+/// Runs random operation sequences against a hub. The reference model of a watcher is a filter over the complete
+/// history.
 class WatchHubModelTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1500);
     private static final int STEPS = 250;

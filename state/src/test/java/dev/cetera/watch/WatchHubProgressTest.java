@@ -6,8 +6,8 @@ import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What a client is told that asks how far its watches are, when it knows more than this member: its watches go on
-/// from what they are told, so none may be set back.
+/// Tests progress requests from a client that is ahead of this member. Watches resume from the reported revision, so a
+/// response must not move any of them backwards.
 final class WatchHubProgressTest {
     private static final KeyRange ALL = KeyRange.of(new byte[1], new byte[1]);
 

@@ -19,7 +19,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The hub over the real store, partly in the file and partly in its tail.
+/// Tests the hub over the real store, with data both in the backend and in the uncommitted tail.
 class WatchHubStoreTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final int REVISIONS = 3000;

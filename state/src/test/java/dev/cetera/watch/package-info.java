@@ -1,4 +1,4 @@
-/// Tests of watching: the hub against an obvious twin, and the parts it is made of against theirs.
+/// Tests of the watch hub and its components against reference models.
 @NullMarked
 package dev.cetera.watch;
 

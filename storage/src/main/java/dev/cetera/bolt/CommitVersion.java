@@ -3,8 +3,8 @@ package dev.cetera.bolt;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One commit as readers see it. Alive while it is the newest or a transaction uses it. Shared: counted by an
-/// atomic.
+/// One commit as seen by readers. It stays alive while it is the newest commit or a transaction uses it. Thread-safe
+/// through an atomic reference count.
 final class CommitVersion {
     private final Meta meta;
     private final Pages pages;

@@ -3,9 +3,9 @@ package dev.cetera.bolt;
 import dev.cetera.disk.DiskFile;
 import java.io.IOException;
 
-/// How long the file is on the disk: at least up to the high-water mark of either meta page, so that one can
-/// stand in for the other, and of every version that is still read. It grows, and is cut, to the same round
-/// sizes. Guarded by the writer's place in [Bolt].
+/// Manages the file's length on disk. The length covers the high-water marks of both meta pages, so that either can
+/// serve as the fallback for the other, and of every version that still has readers. The file grows and is truncated to
+/// the same rounded sizes. Guarded by the write lock of [Bolt].
 final class FileLength {
     private static final long SMALLEST_FILE = 32 << 10;
 

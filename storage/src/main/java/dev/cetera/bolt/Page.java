@@ -48,7 +48,7 @@ final class Page implements Elements {
     private final Location location;
     private final int count;
 
-    /// Where a page lies.
+    /// The location of a page.
     enum Location {
         FILE,
         /// In the value of a bucket; it has no buckets itself.

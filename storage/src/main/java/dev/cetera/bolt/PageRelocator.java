@@ -3,15 +3,15 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import java.util.Arrays;
 
-/// Empties the end of the file: one walk through all trees in the order of their keys, spread over many
-/// commits, that has every page at or beyond a target rewritten. Being rewritten is all that it takes to move:
-/// free pages are taken from the lowest on.
+/// Frees the end of the file. It walks all trees once in key order, spread over many commits, and marks every page at
+/// or beyond a target for rewriting. Rewriting is enough to move a page, because the lowest free pages are allocated
+/// first.
 ///
-/// The target lies a little above the number of pages in use (those that wait for readers are in use), so
-/// below it there are always more free pages than there are pages to move; it rises with them. When it has
-/// risen so far that too little would be gained, the walk is given up.
+/// The target is slightly above the number of pages in use (including those retained for readers) and rises with that
+/// number, so there are always more free pages below it than pages to move. The walk is abandoned if the target rises
+/// so far that the gain would be too small.
 ///
-/// Guarded by the writer's place in [Bolt].
+/// Guarded by the write lock of [Bolt].
 final class PageRelocator {
     /// Commits from the end of a walk to the next, at least: what it moved is free only when its readers have
     /// gone. Doubled for each walk that gained little, as where no free stretch takes the large pages.

@@ -3,9 +3,9 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import java.util.BitSet;
 
-/// Finds every page that a commit uses, by walking all its trees: what is left is free. Reads each branch and
-/// leaf page's header and elements, no keys. No page may be reached twice and no two elements may share bytes,
-/// so that whoever walks through a file after this reads at most what it holds. Confined.
+/// Finds every page that a commit uses by walking all its trees; the remaining pages are free. Reads the header and
+/// elements of each branch and leaf page, but no keys. It rejects a page that is reached twice and elements that
+/// overlap, so any later traversal reads no more bytes than the file holds. Confined to one thread.
 final class ReachablePages {
     private final Pages pages;
     private final BitSet used = new BitSet();

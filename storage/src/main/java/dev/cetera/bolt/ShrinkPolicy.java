@@ -1,16 +1,16 @@
 package dev.cetera.bolt;
 
-/// When and how fast a file gives back space that it no longer uses, while it is used. Immutable.
+/// Determines when and how fast an open file releases unused space. Immutable.
 ///
-/// A file begins to shrink when both thresholds are reached, and then gets about as small as what it holds.
-/// Every byte moved shortens the file by one at least, so the share decides how much more is written than
-/// without: of what is put and later freed, at most what is left when the share is taken from one.
+/// Shrinking starts when both thresholds are reached and continues until the file is about the size of its contents.
+/// Each byte moved shortens the file by at least one byte, so the share bounds the write amplification: the extra
+/// writes are at most (1 - `leastFreeShare`) of the data that is written and later freed.
 ///
-/// @param leastFreeBytes no shrinking while less than this is free; also what the file on disk may be longer
-///     than need be
-/// @param leastFreeShare nor while less than this part of the file is free, from 0 to 1
-/// @param bytesPerCommit moved by one commit, or one page and its overflow if that is more
-/// @param bytesPerCut    by which one commit makes the file on disk shorter
+/// @param leastFreeBytes the minimum free space at which shrinking starts; also the allowed excess length of the file
+///     on disk
+/// @param leastFreeShare the minimum free fraction of the file at which shrinking starts, from 0 to 1
+/// @param bytesPerCommit the bytes moved per commit, or one page and its overflow pages if that is more
+/// @param bytesPerCut the bytes by which one commit truncates the file
 public record ShrinkPolicy(long leastFreeBytes, double leastFreeShare, long bytesPerCommit, long bytesPerCut) {
     /// A file never gets shorter.
     public static final ShrinkPolicy NEVER = new ShrinkPolicy(Long.MAX_VALUE, 1, 0, 0);

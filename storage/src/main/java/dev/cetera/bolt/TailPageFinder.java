@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Searches one tree for pages that lie too far back in the file. Reads branch pages, and of the leaves only
-/// those that it finds: all leaves of a tree are equally deep, so that where one is seen the others are known.
-/// (In a tree of another shape some would be passed over, and stay where they are.) Confined.
+/// Searches one tree for pages that are too close to the end of the file. Reads branch pages, but only the leaves that
+/// it returns: all leaves have the same depth, so one leaf reveals which pages are leaves. (In an unbalanced tree some
+/// pages would be skipped and stay in place.) Confined to one thread.
 final class TailPageFinder {
-    /// A page that the tree leads to: so many steps down towards the key.
+    /// Identifies a page by a key and the number of levels to descend toward it.
     record PagePath(byte[] key, int depth) {}
 
     private final Pages pages;

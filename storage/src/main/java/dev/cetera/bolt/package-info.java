@@ -1,27 +1,26 @@
-/// The bolt file: one ordered map per bucket in one file, page for page what bbolt writes, so that etcd and
-/// its tools open ours and we open theirs.
+/// The bolt file: one ordered map per bucket in a single file. The page format is bbolt's, so etcd and its tools can
+/// open these files and vice versa.
 ///
-/// Begin at [Bolt]. A commit never overwrites a page that an earlier one can see: it writes new pages, syncs,
-/// writes the other of two meta pages, syncs again. So a reader needs no lock, and a power loss leaves the
-/// state before or after. `Page` reads what is on disk and trusts nothing in it, `Node` is a page that
-/// changes, `Tree` one bucket's nodes; `Spill` turns them into pages; `Freelist` knows which pages nobody
-/// needs, `CommitVersion` who still reads what.
+/// Start at [Bolt]. Commits are copy-on-write: a commit never overwrites a page visible to an earlier one. It writes
+/// new pages, syncs, writes the older of the two meta pages, and syncs again. Readers therefore need no lock, and a
+/// power loss leaves either the old or the new state. `Page` reads and validates a page on disk, `Node` is a page being
+/// modified, and `Tree` holds one bucket's nodes. `Spill` serializes nodes to pages, `Freelist` tracks unused pages,
+/// and `CommitVersion` tracks the readers of each commit.
 ///
-/// A file of which much is free gets shorter while it is used ([ShrinkPolicy]), in three steps that any commit
-/// may take, each safe by itself whenever the power goes:
+/// A file with much free space shrinks online ([ShrinkPolicy]) in three steps. Any commit may perform them, and each is
+/// crash-safe on its own:
 ///
-/// 1. `PageRelocator` has pages near the end rewritten, as if they had been changed. They find a place further down,
-///    because free pages are taken from the lowest on; so this is a commit like any other.
-/// 2. `Spill` lowers the high-water mark of the commit to where the file ends in free pages. A page is free
-///    only when no version that is read and no meta page leads to it: what the commit before gave up still
-///    waits. So the older meta page stays sound, and pages beyond the mark may be given out again as the file
-///    grows.
-/// 3. `FileLength` cuts the file, before a commit writes anything, down to what both meta pages and all readers
-///    may look at. Both marks are on the disk by then; neither meta page ever points beyond the end of the
-///    file.
+/// 1. `PageRelocator` marks pages near the end for rewriting, as if they had been modified. They move toward the start
+///    because the lowest free pages are allocated first, so this is an ordinary commit.
+/// 2. `Spill` lowers the commit's high-water mark past the trailing free pages. A page is free only when it is
+///    unreachable from both meta pages and from every version that has readers; pages released by the previous commit
+///    are still pending. The older meta page therefore stays valid, and pages beyond the mark may be allocated again as
+///    the file grows.
+/// 3. Before a commit writes anything, `FileLength` truncates the file to the length that both meta pages and all
+///    readers can access. Both marks are durable by then, so neither meta page ever points beyond the end of the file.
 ///
-/// Every version has its own mark, and nobody reads at or beyond it. So a mapping may be longer than the file,
-/// although touching it there would end the process, and it needn't be made anew.
+/// Every version has its own high-water mark and is never read at or beyond it. A memory mapping may therefore be
+/// longer than the file and need not be recreated, although accessing the excess would crash the process.
 @NullMarked
 package dev.cetera.bolt;
 

@@ -6,8 +6,8 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/// What a person is told of a failure. Of the most common ones with files the JDK says no more than the path: the
-/// reason is in the type.
+/// Formats I/O failures for operators. For the most common file errors, the JDK's message holds only the path, and the
+/// exception type gives the reason.
 public final class IoErrors {
     private IoErrors() {}
 

@@ -34,9 +34,9 @@ public final class Reclaimer implements Closeable {
     /// Nothing is held unless so many times as much is free.
     static final int ROOM_FACTOR = 8;
 
-    /// A deleted file, and how long it still is.
+    /// A deleted file and its remaining length.
     ///
-    /// @param forGood whether its directory has been synced since
+    /// @param forGood whether its directory has been synced since the deletion
     private record DeletedFile(int fd, Path path, long bytes, boolean forGood) {}
 
     private final Executor afterPause;

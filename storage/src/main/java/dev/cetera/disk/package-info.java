@@ -1,5 +1,5 @@
-/// The one door to files. [Disk] and [DiskFile] are all that storage knows of a file system, so that a whole
-/// member can run on a fake one that loses what was not synced, tears sectors, fills up and breaks.
+/// The file system abstraction. Storage accesses files only through [Disk] and [DiskFile], so a whole member can run on
+/// a fake disk that loses unsynced data, tears sectors, fills up and fails.
 @NullMarked
 package dev.cetera.disk;
 

@@ -23,7 +23,7 @@ public final class MessageCodec {
 
     /// What bytes turned out to be.
     public sealed interface Decoded {
-        /// A message for raft.
+        /// A decoded message to pass to raft.
         record RaftMessage(Message message) implements Decoded {}
 
         /// Only tells that the connection lives: a heartbeat from nobody to nobody.

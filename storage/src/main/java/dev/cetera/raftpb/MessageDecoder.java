@@ -15,8 +15,8 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 
-/// One message on its way from bytes to a record: first all fields, then what the type makes of them. What
-/// another member could not have meant is refused here, so that raft never meets it. Confined.
+/// Decodes one message: it parses all fields, then interprets them according to the message type. Messages that no
+/// correct member could have sent are rejected here and never reach raft. Confined to one thread.
 final class MessageDecoder {
     /// More than fit into the 1 MiB that a leader puts into one message.
     private static final int MAX_ENTRIES = 1 << 18;

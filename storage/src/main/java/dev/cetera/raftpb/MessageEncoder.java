@@ -15,15 +15,15 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The fields of raftpb's one message type, filled as each kind of message fills them. Writing needs the size
-/// first and copies every byte string once. Immutable.
+/// Encodes raftpb's single `Message` type, with the fields that each kind of message sets. The size is computed before
+/// writing, and every byte string is copied once. Immutable.
 ///
 /// ```
 /// 1 type · 2 to · 3 from · 4 term · 5 logTerm · 6 index · 7 entries* · 8 commit
 /// 9 snapshot{1 data?, 2 metadata} · 10 reject · 11 rejectHint · 12 context?
 /// ```
 ///
-/// Numbers and the snapshot are written even when they are zero, byte strings only when there is one.
+/// Numeric fields and the snapshot are written even when zero; byte strings are written only when present.
 record MessageEncoder(int type, Message message, Fields fields) {
     static final byte[] CAMPAIGN_TRANSFER = "CampaignTransfer".getBytes(US_ASCII);
 

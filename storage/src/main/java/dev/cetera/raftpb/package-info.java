@@ -1,6 +1,6 @@
-/// Raft's records as bytes: [RaftCodec] is the one place that knows etcd's raftpb. The log, the snapshot files
-/// and whoever reads an entry share it. [ProtoReader] and [ProtoWriter] are the wire format below it, without
-/// generated classes, because every entry and every record of the log passes through here.
+/// Serialization of raft's records. [RaftCodec] is the only place that knows etcd's raftpb format; the WAL, the
+/// snapshot files and all readers of entries use it. [ProtoReader] and [ProtoWriter] implement the protobuf wire format
+/// without generated classes, because every entry and every WAL record passes through them.
 @NullMarked
 package dev.cetera.raftpb;
 

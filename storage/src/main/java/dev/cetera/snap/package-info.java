@@ -1,5 +1,5 @@
-/// Snapshot files: the state of the replicated tree at one index, in etcd's `.snap` format, and the databases
-/// that come with the snapshots of other members, from their first byte to a durable file with a name.
+/// Snapshot files: the v2 store at one log index, in etcd's `.snap` format. The package also receives the databases
+/// that accompany other members' snapshots, from the first byte to a durable file under its final name.
 @NullMarked
 package dev.cetera.snap;
 

@@ -1,6 +1,6 @@
 package dev.cetera.wal;
 
-/// Where the lines about opening a log go; the texts are etcd's.
+/// Receives the log messages produced while a WAL is opened. The texts match etcd's.
 @FunctionalInterface
 public interface RepairLogger {
     void line(System.Logger.Level level, String text);

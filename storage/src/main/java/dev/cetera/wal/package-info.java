@@ -1,8 +1,10 @@
-/// The write-ahead log, in etcd's own format: what a member must remember before it may speak. Begin at [Wal].
-/// Frames are made by `FrameBuffer` and read back by `RecordReader`; both carry one running checksum
-/// (`RunningCrc`) over every record since the first segment. `LogReader` folds records into the state to start
-/// from, `TailRepair` cuts off what a power loss left half-written, `SpareSegment` has the next file ready.
-/// `WalCodec` knows the bytes of the log's own records, [dev.cetera.raftpb] those of raft's.
+/// The write-ahead log (WAL) in etcd's format: the state that a member must persist before it sends messages. Start at
+/// [Wal].
+///
+/// `FrameBuffer` writes frames and `RecordReader` reads them; both maintain one running checksum (`RunningCrc`) over
+/// all records since the first segment. `LogReader` replays records into the initial state, `TailRepair` truncates a
+/// write torn by a power loss, and `SpareSegment` prepares the next segment file. `WalCodec` encodes the WAL's own
+/// records, and [dev.cetera.raftpb] encodes raft's.
 @NullMarked
 package dev.cetera.wal;
 

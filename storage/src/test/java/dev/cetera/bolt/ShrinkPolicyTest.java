@@ -12,7 +12,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// A file of which most was deleted gives the space back, a little in every commit.
+/// Tests that a file releases space, a little in each commit, after most of its contents are deleted.
 class ShrinkPolicyTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int PAGE = 1024;

@@ -11,8 +11,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Real files of which nothing is ever synced: what is measured on it is the program and the system, not a
-/// disk. They go, with their directory, when it is closed.
+/// A disk of real files that are never synced, so that benchmarks measure the program and the operating system rather
+/// than the device. Closing it deletes the files and their directory.
 public final class NoSyncDisk implements Disk, Closeable {
     private final Disk real = Disk.real();
     private final Path directory = Files.createTempDirectory("cetera-bench-");

@@ -1,5 +1,5 @@
-/// What the tests of every module share: [Seeds] for randomised tests, [Await] for things that happen
-/// elsewhere, [Evidence] for what a failed test leaves behind. Knows nothing of Cetera.
+/// Test utilities shared by all modules: [Seeds] for randomized tests, [Await] for asynchronous conditions, and
+/// [Evidence] for the artifacts of failed tests. Does not depend on Cetera.
 @NullMarked
 package dev.cetera.testkit;
 

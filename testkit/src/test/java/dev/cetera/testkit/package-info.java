@@ -1,4 +1,4 @@
-/// Tests of what tests lean on.
+/// Tests of the test utilities.
 @NullMarked
 package dev.cetera.testkit;
 

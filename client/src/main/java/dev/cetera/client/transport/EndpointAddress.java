@@ -2,12 +2,12 @@ package dev.cetera.client.transport;
 
 import java.util.Locale;
 
-/// Where an endpoint is.
+/// The parsed address of an endpoint. Immutable.
 ///
-/// @param text as the user wrote it; also its name in answers to [Transport#endpoints]
-/// @param secure whether its scheme asks for TLS
-/// @param host a name or an address without brackets, or the path of a socket file
-/// @param port -1 for a socket file
+/// @param text the address as the user wrote it, which is also its name in the result of [Transport#endpoints]
+/// @param secure whether the scheme requires TLS
+/// @param host a host name, an IP address without brackets, or the path of a Unix socket
+/// @param port the TCP port, or -1 for a Unix socket
 public record EndpointAddress(String text, boolean secure, String host, int port) {
     private static final int DEFAULT_PORT = 2379;
 

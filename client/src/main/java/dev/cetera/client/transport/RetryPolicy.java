@@ -1,6 +1,6 @@
 package dev.cetera.client.transport;
 
-/// When a request that failed may be sent again.
+/// Determines when a failed request may be retried.
 public enum RetryPolicy {
     /// Whenever the member or the way to it was not available: doing it twice is as good as once.
     ALWAYS,

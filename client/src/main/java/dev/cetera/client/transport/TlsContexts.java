@@ -26,8 +26,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Contexts of TLS from files that may change: each handshake looks whether they have, and if the new content
-/// can't be used goes on with the old one.
+/// Builds TLS contexts from files that may change. Each handshake checks the files for changes; if the new content is
+/// unusable, the previous context stays in use.
 public final class TlsContexts {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
     private static final byte[] PROBE = "whose key is it".getBytes(StandardCharsets.US_ASCII);

@@ -8,16 +8,15 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// What a [Transport] is made from.
+/// The configuration of a [Transport].
 ///
-/// @param security for the endpoints in `scope`; null for cleartext, but for endpoints whose scheme asks for TLS:
-///     those are checked by the authorities that Java trusts
-/// @param serverName what certificates must be good for; null for each endpoint's own host
-/// @param login null to ask without a token
-/// @param probeInterval how long a connection with open calls may be silent before it is asked for a sign of
-///     life
-/// @param probeTimeout how long that may take
-/// @param metadata asked for each attempt; goes with the request
+/// @param security the TLS settings for the endpoints in `scope`. Null means plaintext, except that endpoints whose
+///     scheme requires TLS are verified against Java's default trust store
+/// @param serverName the name that server certificates must be valid for; null for each endpoint's own host
+/// @param login the credentials; null to send requests without a token
+/// @param probeInterval how long a connection with open calls may be idle before a keepalive probe is sent
+/// @param probeTimeout how long to wait for the response to a probe
+/// @param metadata evaluated for each attempt and sent with the request
 public record TransportConfig(
         List<EndpointAddress> endpoints,
         @Nullable SSLContext security,
