@@ -1,4 +1,4 @@
-/// The laboratory's front door: [Lab] is the program behind `bin/lab`.
+/// The entry point of the lab: [Lab] is the main class of `bin/lab`.
 @NullMarked
 package dev.cetera.lab;
 

@@ -1,4 +1,4 @@
-/// What holds for the source as a whole.
+/// Tests of rules that apply to the whole source tree.
 @NullMarked
 package dev.cetera.lab;
 

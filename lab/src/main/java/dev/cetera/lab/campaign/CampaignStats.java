@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What was seen in one round, or in several. Immutable.
+/// Statistics of one or more campaign rounds. Immutable.
 ///
-/// @param rounds     that kept all promises
-/// @param undecided  of them, those whose history was too tangled to be judged in full
-/// @param elections  from the end of a leader until another one leads
-/// @param outages    times without a single acknowledged write that were longer than an election timeout
-/// @param events     that watches were told
-/// @param legs       streams that watches took
-/// @param compared   databases that were found to be the same as another one
-/// @param snapshots  that were begun to be sent to members
+/// @param rounds the rounds without a violation
+/// @param undecided those of `rounds` whose history was too complex to check completely
+/// @param elections the times from the loss of a leader until the next one took over
+/// @param outages the periods longer than an election timeout in which no write was acknowledged
+/// @param events the events delivered to watches
+/// @param legs the streams that watches used
+/// @param compared the backends found identical to another one
+/// @param snapshots the snapshot transfers started
 record CampaignStats(
         int rounds,
         int undecided,

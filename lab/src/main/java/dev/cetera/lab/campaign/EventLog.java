@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// What happened to the cluster of one round, and when; also as a file, beside the logs of the members.
+/// The timestamped cluster events of one round, also written to a file next to the members' logs.
 ///
-/// Guarded by itself.
+/// Guarded by its own monitor.
 final class EventLog implements AutoCloseable {
     private final long beginNanos;
     private final PrintWriter file;

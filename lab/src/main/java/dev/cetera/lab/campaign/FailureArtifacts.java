@@ -10,12 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Writes down what shows that a promise was broken, beside what a round leaves anyway: the data directories
-/// and logs of its members, and what happened when (`events.txt`).
+/// Writes the evidence of a violation next to the files that every round produces: the members' data directories and
+/// logs, and the event log (`events.txt`).
 ///
-/// - `broken.txt`: which promise, and where that was found;
-/// - `history.txt`: all that the clients did and were told;
-/// - `smallest.txt`: the part of it that still shows it.
+/// - `broken.txt`: the violated guarantee and where it was detected;
+/// - `history.txt`: all client requests and responses;
+/// - `smallest.txt`: the reduced history that still shows the violation.
 record FailureArtifacts(Path directory) {
     void keep(Throwable broken, @Nullable History history) throws IOException {
         try (var out =

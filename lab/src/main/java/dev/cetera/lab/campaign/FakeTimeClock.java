@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The wall clock of one process, which can be set; time that only passes is left alone. It is libfaketime
-/// (Debian's package of that name) that lies to the process.
+/// Sets the wall clock of one process through libfaketime (the Debian package of that name). The monotonic clock is not
+/// affected.
 ///
 /// Confined to its owner's thread.
 final class FakeTimeClock {

@@ -8,7 +8,7 @@ import java.util.Random;
 ///
 /// @param share how often it happens, as a part of the sum of all shares
 record Fault(String name, int share, Action deed) {
-    /// What is done to make it happen, and to end it. Members that it leaves dead are started again by others.
+    /// Injects the fault and then removes it. Members that it leaves stopped are restarted elsewhere.
     @FunctionalInterface
     interface Action {
         void happen() throws IOException, InterruptedException;

@@ -18,10 +18,9 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// The cluster of a round with everything that can be done to it, for the faults that strike processes and
-/// machines.
+/// The cluster of a round, with the operations that process and machine faults need.
 ///
-/// Confined to the round's thread, but for what its parts allow to others.
+/// Confined to the round's thread, except where its components allow otherwise.
 final class FaultCluster {
     private final Cluster cluster;
     private final Network network;

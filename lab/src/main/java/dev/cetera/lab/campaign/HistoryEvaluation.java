@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Holds the history of a round against all promises, and counts what is in it.
+/// Checks the history of a round against all guarantees and computes its statistics.
 final class HistoryEvaluation {
     private final Settings settings;
     private final History history;

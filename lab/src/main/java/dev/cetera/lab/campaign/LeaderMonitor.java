@@ -16,17 +16,17 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Asks all members all the time who leads, past all proxies, and knows when that may have changed.
+/// Continuously polls all members for the leader, bypassing the proxies, and records when the leader may have changed.
 ///
-/// Between two looks that show the same leader in the same term, and nobody in a later one, there was no other
-/// leader: a term has one at most. Everything else is an upheaval.
+/// A term has at most one leader. If two polls show the same leader in the same term and no member in a later term,
+/// there was no other leader between them. Any other interval counts as a possible election.
 ///
-/// Guarded by itself; looks from a thread of its own.
+/// Guarded by its own monitor; polls on its own thread.
 final class LeaderMonitor implements AutoCloseable {
     private static final long PAUSE_NANOS = 100_000_000;
     private static final long PATIENCE_MILLIS = 400;
 
-    /// Who leads.
+    /// The observed leader.
     private record Observation(Member leader, long term) {}
 
     private final Map<Member, RawConnection> members = new LinkedHashMap<>();

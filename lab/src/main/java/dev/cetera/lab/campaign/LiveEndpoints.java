@@ -13,9 +13,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Several connections to each member, whether it runs or not.
+/// Several connections to each member, whether or not it is running.
 ///
-/// Confined to the stage of the clients, but for making and closing.
+/// Confined to the clients' scheduler, except for construction and closing.
 final class LiveEndpoints implements Endpoints, AutoCloseable {
     private static final int CONNECTIONS = 2;
 

@@ -10,10 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Real time, and one thread in which all clients of a workload live. Channels run their callbacks by
+/// A real-time scheduler with one thread that runs all clients of a workload. Channels run their callbacks on
 /// [#executor].
 ///
-/// Shared.
+/// Thread-safe.
 final class LiveScheduler implements Scheduler, AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("workload").daemon(true).factory());

@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Troubles the network, one fault after the other, in a thread of its own until it is closed.
+/// Injects network faults one at a time, on its own thread, until it is closed.
 final class NetworkFaultInjector implements AutoCloseable {
     private static final int MOST_CALM_MILLIS = 4000;
 

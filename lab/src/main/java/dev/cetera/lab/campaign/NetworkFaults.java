@@ -22,7 +22,7 @@ final class NetworkFaults {
     private final Random random;
     private final int electionMillis;
 
-    /// One direction between two ends.
+    /// One direction of the link between two endpoints.
     private record DirectedLink(String from, String to) {}
 
     NetworkFaults(Network network, EventLog eventLog, List<String> members, Random random, int electionMillis) {

@@ -25,7 +25,7 @@ public record Settings(
         Path directory,
         Set<Capability> means,
         FileRetention leavings) {
-    /// What can be done to members on some machines only.
+    /// A kind of fault injection that only some machines support.
     public enum Capability {
         /// File systems can be mounted: disks run full.
         DISKS,
@@ -33,7 +33,7 @@ public record Settings(
         CLOCKS
     }
 
-    /// Whether files stay.
+    /// Whether a round's files are kept.
     public enum FileRetention {
         KEPT,
         DELETED

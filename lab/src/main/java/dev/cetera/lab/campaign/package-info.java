@@ -1,12 +1,12 @@
-/// Real processes in real trouble: begin at [Campaign].
+/// Fault injection against real processes. Start at [Campaign].
 ///
-/// The simulator tries more, and faster; this tries what the simulator replaces: sockets, the kernel, the JVM,
-/// the clock. A [Round] is one cluster: clients ([dev.cetera.lab.workload.Workload]) use it through a
-/// [dev.cetera.lab.proxy.Network] that is troubled by [NetworkFaults], while [ProcessFaults],
-/// [SnapshotFaults], [DiskFaults] and [ClockFaults] strike its members; then all heals, everything must get
-/// done, and the recorded history is judged by [dev.cetera.lab.check.Checks].
+/// The simulator covers more cases, faster; a campaign covers what the simulator replaces: sockets, the kernel, the JVM
+/// and the clock. A [Round] runs one cluster. Clients ([dev.cetera.lab.workload.Workload]) use it through a
+/// [dev.cetera.lab.proxy.Network] that [NetworkFaults] disrupts, while [ProcessFaults], [SnapshotFaults], [DiskFaults]
+/// and [ClockFaults] affect the members. Then all faults are removed, the cluster must complete all work, and
+/// [dev.cetera.lab.check.Checks] verifies the recorded history.
 ///
-/// One seed gives one order of faults and one plan of the clients, though never the same timing twice.
+/// A seed determines the order of faults and the clients' plan, but not the timing.
 @NullMarked
 package dev.cetera.lab.campaign;
 

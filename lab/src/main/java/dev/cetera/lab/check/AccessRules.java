@@ -98,7 +98,7 @@ public final class AccessRules {
         }
     }
 
-    /// What a request needs.
+    /// The permission that a request requires.
     private record RequiredPermission(Use use, KeyRange range) {
         static RequiredPermission of(Use use, ByteString key, ByteString end) {
             return new RequiredPermission(use, KeyRange.of(key, end));

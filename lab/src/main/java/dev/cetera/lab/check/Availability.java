@@ -7,8 +7,8 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Set;
 
-/// While nothing troubles anybody, whoever asks a member is told what became of it. Nothing but a want of room may
-/// leave that open: a member says so, and may have done what it was asked for all the same.
+/// Checks that every request gets a definite outcome while no fault is active. The only exception is a lack of space: a
+/// member reports that error and may still have executed the request.
 public final class Availability {
     static final String NAME = "Availability";
 

@@ -17,12 +17,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// What must be so in the database of each member, whatever the others have: [ReplicaConsistency] does not see what all
-/// of them do wrong.
+/// Checks the invariants of each member's backend on its own, because [ReplicaConsistency] cannot detect an error that
+/// all members share.
 ///
-/// - A compaction that is done has left, at or below its revision, the newest change of each key alone, and no
-///   deletion but one at that very revision.
-/// - Bucket `members` has exactly those who are members.
+/// - After a finished compaction, only the newest change of each key remains at or below its revision, and no tombstone
+///   remains except at exactly that revision.
+/// - Bucket `members` lists exactly the current members.
 public final class BackendInvariants {
     private BackendInvariants() {}
 

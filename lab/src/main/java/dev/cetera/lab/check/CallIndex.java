@@ -14,11 +14,11 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The calls of a history, sorted in the ways that a search asks for them, and which of them have their place
-/// in the order by now. Confined to one search.
+/// Indexes the calls of a history in the orders that the search needs, and tracks which are already linearized.
+/// Confined to one search.
 ///
-/// Real time comes in by one rule: a call may have its place when no other call had ended before it began that
-/// has no place yet. What is called after [#limit] has to wait.
+/// One rule enforces real-time order: a call may be linearized only after every call that ended before it began. Calls
+/// invoked after [#limit] must wait.
 final class CallIndex {
     private final List<Call> calls = new ArrayList<>();
     private final BitSet done = new BitSet();

@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// One stream of a watch beside the story: what it asked for, what it was told, and what it should have been.
-/// Immutable.
+/// One stream of a watch compared with the linearization: its request, the events it received, and the events it should
+/// have received. Immutable.
 final class ExpectedWatchStream {
     /// An event as it was told.
     ///

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Looks for a smaller history that still breaks the same promise: the shortest beginning that does, then
-/// without watches, without operations that change nothing, and with changes whose outcome is forgotten.
-/// Confined.
+/// Searches for a smaller history that violates the same guarantee. It finds the shortest failing prefix, then tries to
+/// remove watches and operations that change nothing, and to mark the outcomes of writes as unknown. Confined to one
+/// thread.
 ///
-/// It may take only so much work: each try costs as many steps as the history has operations and responses.
+/// The work is bounded: each attempt costs one step per operation and response in the history.
 final class HistoryShrinker {
     private static final long BUDGET = 400_000;
     private static final int MAX_TRIES = 300;

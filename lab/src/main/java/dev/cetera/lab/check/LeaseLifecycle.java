@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// All that is known of the lease with one id. It may have been granted anew after it was gone. Confined.
+/// Everything known about the lease with one ID, which may have been granted again after it ended. Confined to one
+/// thread.
 final class LeaseLifecycle {
     private static final long SECOND = 1_000_000_000;
 
@@ -22,15 +23,16 @@ final class LeaseLifecycle {
     /// The lease was granted or renewed at some time in between.
     private record Renewal(long called, long ended, long ttlNanos, Operation operation) {}
 
-    /// The lease was there at some time in between, or was not.
+    /// Records that the lease existed, or did not exist, at some time in an interval.
     ///
-    /// @param revision that is taken for its end, by who reconstructed what nobody saw; 0 for what was seen
+    /// @param revision the revision inferred to be the lease's end, if no client observed it; 0 for a direct
+    ///     observation
     private record Observation(long earliest, long latest, long revision, String how) {}
 
-    /// What is wrong.
+    /// A violation found for this lease.
     ///
-    /// @param end the revision that is taken for the end of the lease and would have to be something else; 0
-    ///            where that is no matter
+    /// @param end the revision assumed to be the lease's end, which would have to be a different change; 0 if
+    ///     irrelevant
     record Failure(String text, long end) {}
 
     private final long id;

@@ -56,8 +56,8 @@ public final class LeaseRules {
         this.timeTolerance = timeTolerance;
     }
 
-    /// A promise about a lease is broken, unless the story is wrong in one thing: a revision is not the end of
-    /// the lease.
+    /// A lease violation that holds unless the linearization is wrong in assuming that a certain revision ended the
+    /// lease.
     record TentativeViolation(LeaseEnd end, Violation violation) {}
 
     /// Holds all that was said of leases against each other.

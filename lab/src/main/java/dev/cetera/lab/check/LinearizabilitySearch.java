@@ -20,18 +20,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Looks for an order of all operations in which every answer is right, and which real time allows: the search
-/// of Wing and Gong, depth first, with Lowe's memory of what has been tried. Confined.
+/// Searches for an order of all operations that respects real time and makes every response correct. Uses Wing and
+/// Gong's depth-first search with Lowe's memoization. Confined to one thread.
 ///
-/// An answer's header says which revision it is of. So most operations have their place, and the search has to
-/// choose only
-/// - what made a revision that no answered operation made: an operation of unknown outcome, a revocation, or a
-///   lease that ended by itself ([RevisionObservations] leave few of them);
-/// - where grants, compactions and revocations stand among the others of a revision.
+/// A response header gives the response's revision, which fixes the position of most operations. The search chooses
+/// only:
+/// - the cause of a revision that no completed operation produced: an operation with unknown outcome, a revocation, or
+///   a lease expiry ([RevisionObservations] leaves few candidates);
+/// - the positions of grants, compactions and revocations among the other operations at a revision.
 ///
-/// What changes nothing takes its place as soon as it may: that hinders nobody. What nobody can have seen is
-/// put off until something demands it: a lease without keys ends when an answer says that it is gone, a grant
-/// or a compaction of unknown outcome happens when an answer is only right after it.
+/// An operation that changes nothing is linearized as early as possible, which excludes no solution. Unobservable
+/// effects are deferred until needed: a lease without keys expires when a response reports it missing, and a grant or
+/// compaction with unknown outcome takes effect when a response depends on it.
 final class LinearizabilitySearch {
     /// What is looked at.
     enum Depth {
@@ -51,10 +51,10 @@ final class LinearizabilitySearch {
         record Undecided(String why) implements Result {}
     }
 
-    /// One change of the state.
+    /// One state change.
     ///
-    /// @param call  null when a lease ended by itself
-    /// @param lease that ended, 0 for none
+    /// @param call the call that caused it; null for a lease expiry
+    /// @param lease the lease that ended; 0 for none
     record Transition(@Nullable Call call, long lease, State after) {}
 
     private record Move(int call, long lease) {

@@ -7,16 +7,15 @@ import dev.cetera.lab.model.State;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What happened, as [StrictSerializability] found it: the events of each revision and what made them.
-/// Immutable.
+/// The order that [StrictSerializability] found: the events of each revision and their cause. Immutable.
 public final class Linearization {
     /// One revision.
     ///
-    /// @param events    in the order of their sub-revisions, each with the key-value before it as `prev_kv`
-    /// @param operation that made them; null when the server ended a lease by itself
-    /// @param lease     that ended with this revision, 0 for none
-    /// @param notBefore it did not take effect before that time
-    /// @param notAfter  somebody knew by then that it had; [Operation#NEVER] when nobody did
+    /// @param events the events in sub-revision order, each with the previous key-value as `prev_kv`
+    /// @param operation the operation that caused them; null for a lease expiry
+    /// @param lease the lease that ended at this revision; 0 for none
+    /// @param notBefore the earliest time at which it can have taken effect
+    /// @param notAfter the time by which a client had observed it; [Operation#NEVER] if none did
     public record RevisionRecord(
             long revision,
             List<Event> events,

@@ -29,15 +29,15 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Members that have applied the same entries hold the same data, in every bucket of their databases.
+/// Checks that members that have applied the same entries hold the same data in every backend bucket.
 ///
-/// A member's own, and so left out:
-/// - in bucket `meta` the consistent index, the term beside it that later releases write, and which
-///   compactions were accepted and are done;
-/// - in bucket `key` what a compaction removes, now or later: everything at or below the compacted revision
-///   but the newest change of a key that lives then;
-/// - in bucket `members` the name of a member that has not published itself: who started from a snapshot never
-///   learned it.
+/// Member-local data is excluded:
+/// - in bucket `meta`, the consistent index, the term that later releases store with it, and the scheduled and finished
+///   compactions;
+/// - in bucket `key`, whatever a compaction has removed or will remove: everything at or below the compacted revision
+///   except the newest change of each key that is live at that revision;
+/// - in bucket `members`, the name of a member that has not published its attributes, which a member restored from a
+///   snapshot never learns.
 public final class ReplicaConsistency {
     private static final SortedMap<ByteString, ByteString> NO_ROWS =
             Collections.unmodifiableSortedMap(new TreeMap<>(ByteString.unsignedLexicographicalComparator()));

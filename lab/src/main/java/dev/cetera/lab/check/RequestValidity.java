@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a member refuses by looking at a request alone.
+/// Identifies the requests that a member rejects as invalid regardless of its state.
 final class RequestValidity {
     private static final int MAX_TXN_OPS = 128;
 

@@ -37,7 +37,7 @@ public final class RevisionAlgebra {
 
     private record Version(ByteString key, long modRevision) {}
 
-    /// An answer of a member: what its header shows, and when it was made.
+    /// The header of a member's response, and when the response was produced.
     private record HeaderObservation(long earliest, long latest, ResponseHeader header, String where) {}
 
     private final History history;

@@ -27,12 +27,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// What anybody was shown of single revisions, whoever made them. It tells which of the operations without an
-/// outcome can have made a revision that no answered one made. Immutable once made.
+/// What clients observed of individual revisions, regardless of who wrote them. It narrows down which operations with
+/// unknown outcome can have produced a revision that no completed operation did. Immutable after construction.
 ///
-/// A fact is not believed to be true: where no order agrees with all of them, the search goes without.
+/// Observations are only hints: if no order agrees with all of them, the search runs without them.
 final class RevisionObservations {
-    /// A key did not change after one revision, up to and with another one.
+    /// Records that a key did not change after one revision, up to and including another.
     private record UnchangedInterval(long after, long until) {}
 
     /// A watch was told all events of its range, from one revision up to and with another one.

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Answers that a member gives from what it has, old as it may be: serializable reads and HashKV. They have no
-/// place in the order, but each shows one revision, and that was so. Immutable once made.
+/// Checks responses served from a member's local, possibly stale state: serializable reads and HashKV. They are not
+/// linearized, but each must match the state at one revision. Immutable after construction.
 final class SerializableReads {
     private final Map<Long, List<Operation>> byRevision = new HashMap<>();
 

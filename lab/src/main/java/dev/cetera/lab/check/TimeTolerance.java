@@ -4,20 +4,19 @@ import dev.cetera.lab.history.Operation;
 import java.util.Comparator;
 import java.util.List;
 
-/// How far a member may be off without breaking a promise about time.
+/// The timing errors that a member is allowed without violating a guarantee.
 ///
-/// @param clockRate    clocks run too fast or too slow by at most this share: 0.01 is a hundredth
-/// @param overdueNanos a lease may live on for so long after it was due, while a leader stands
-/// @param upheavals    times when a new leader may have taken over, which gives every lease its full time
-///                     again; in the order of their beginnings
-/// @param currentSince from then on every member knows what was acknowledged a second ago; [Operation#NEVER] when
-///                     nobody can say that of all of them
+/// @param clockRate the maximum relative clock drift in either direction; 0.01 is 1%
+/// @param overdueNanos how long a lease may outlive its deadline while the leader is stable
+/// @param upheavals the intervals in which a new leader may have taken over and reset every lease to its full TTL,
+///     ordered by start time
+/// @param currentSince the time from which every member has all writes acknowledged a second earlier; [Operation#NEVER]
+///     if that cannot be guaranteed for all members
 public record TimeTolerance(double clockRate, long overdueNanos, List<ElectionWindow> upheavals, long currentSince) {
     /// After the last upheaval.
     private static final long UNTIL_CURRENT = 2_000_000_000;
 
-    /// From the first moment when a leader may have been replaced to the last one; the same for a single known
-    /// moment.
+    /// The interval in which a leader may have been replaced. Both ends are equal if the exact time is known.
     public record ElectionWindow(long from, long until) {}
 
     public TimeTolerance {

@@ -7,10 +7,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Times in which a member surely was not started anew: a stream to it lasted. Immutable once made.
+/// Intervals in which a member cannot have restarted, because a stream to it stayed open. Immutable after construction.
 final class UptimeIntervals {
-    /// @param from  the first answer of a stream
-    /// @param until the last one, of this or others that lasted meanwhile
+    /// One interval of uptime.
+    ///
+    /// @param from the time of a stream's first response
+    /// @param until the time of the last response on this stream or an overlapping one
     record Interval(long from, long until) {
         /// Whether the member answered a call in this life. A call from before may have found it dead at
         /// first.

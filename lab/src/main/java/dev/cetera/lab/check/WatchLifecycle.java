@@ -2,9 +2,9 @@ package dev.cetera.lab.check;
 
 import dev.cetera.lab.history.Watch;
 
-/// Created once, and before anything else; cancelled at most once, and nothing comes after it. A member
-/// cancels only what it must: a range without keys, a watch that needs what is compacted ([WatchCompaction]),
-/// one that lacks a permission.
+/// Checks that a watch is created once, before any other response, and canceled at most once, with no response after
+/// that. A member may cancel a watch only for an empty key range, a compacted revision ([WatchCompaction]) or a missing
+/// permission.
 final class WatchLifecycle {
     private static final String NAME = "WatchLifecycle";
 

@@ -1,23 +1,23 @@
-/// etcd's promises to its clients, each held against a recorded [dev.cetera.lab.history.History].
+/// Checks etcd's client guarantees against a recorded [dev.cetera.lab.history.History].
 ///
-/// Each promise of etcd's documentation ("KV API guarantees", "Watch API guarantees", "Lease") has a class of
-/// its own, named in the [Violation] that it throws. [Checks] runs all but the last three, which need to know
-/// more than a history tells:
+/// Each guarantee in etcd's documentation ("KV API guarantees", "Watch API guarantees", "Lease") has its own class,
+/// which is named in the [Violation] it throws. [Checks] runs all but the last three, which need more information than
+/// a history holds:
 ///
-/// | promise | checker |
+/// | guarantee | checker |
 /// |---|---|
 /// | atomicity, durability, strict serializability of the KV API | [StrictSerializability] |
-/// | revisions, versions and terms count as they should | [RevisionAlgebra] |
+/// | revisions, versions and terms advance correctly | [RevisionAlgebra] |
 /// | watch: filtered, ordered, unique, reliable, atomic, resumable, bookmarkable, exact | [WatchGuarantees] |
-/// | leases end neither early nor late, nor come back | [LeaseRules] |
-/// | users: nobody without a right is served, nobody with one is turned away | [AccessRules] |
+/// | leases expire neither early nor late, and never reappear | [LeaseRules] |
+/// | a request is served if and only if its user has permission | [AccessRules] |
 /// | members with the same index hold the same data | [ReplicaConsistency] |
-/// | a member's file holds what it should, and nothing more | [BackendInvariants] |
-/// | while all is calm every call is answered | [Availability] |
+/// | a member's backend holds exactly what it should | [BackendInvariants] |
+/// | every call gets a response while no fault is active | [Availability] |
 ///
-/// [StrictSerializability] searches for an order of all operations in which every answer is right; what it
-/// finds is a [Linearization], and against that the others are held. A violation carries the smallest history that
-/// [HistoryShrinker] found to show it.
+/// [StrictSerializability] searches for an order of all operations in which every response is correct. The other
+/// checkers use the resulting [Linearization]. A violation carries the smallest failing history that [HistoryShrinker]
+/// found.
 @NullMarked
 package dev.cetera.lab.check;
 

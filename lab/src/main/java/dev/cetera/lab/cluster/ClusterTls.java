@@ -18,12 +18,12 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/// A certificate that all members of a cluster, and those who ask them, show to each other; each side demands
-/// it. Immutable; the files may change.
+/// The certificate that all members and clients of a cluster use for mutual TLS. Immutable, though the files may
+/// change.
 ///
-/// @param authority   PEM file of who signed it
-/// @param certificate PEM file, for `127.0.0.1`, good for servers and clients
-/// @param key         its key: of a curve, as PKCS#8
+/// @param authority the PEM file of the issuing CA
+/// @param certificate the PEM file of the certificate, valid for `127.0.0.1` and for both server and client use
+/// @param key its elliptic-curve private key, in PKCS#8
 public record ClusterTls(Path authority, Path certificate, Path key) {
     private static final char[] NO_PASSWORD = {};
 

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// All keys of the [Writers], as linearizable reads through one member show them; remembers which were asked
-/// for.
+/// Reads back the keys of the [Writers] with linearizable reads through one member, and records which keys were
+/// requested.
 final class KeyReadback {
     private static final Duration CALL = Duration.ofSeconds(15);
 

@@ -25,9 +25,9 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// A connection to a member without a client library, for what needs many requests or none read.
+/// A connection to a member without a client library, for tests that send many requests or leave responses unread.
 ///
-/// Shared: channels are.
+/// Thread-safe, as channels are.
 public final class RawConnection implements AutoCloseable {
     /// The first key of all; as the end of a range: no end.
     public static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});

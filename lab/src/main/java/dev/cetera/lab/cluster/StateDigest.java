@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What one member holds at one revision, in a form that can be compared.
+/// A comparable summary of one member's state at one revision.
 ///
-/// @param visible digest of all keys with their values and revisions
-/// @param count number of keys
-/// @param history etcd's own hash over the history since the last compaction; absent where a member is too old
-///     for it (3.2)
+/// @param visible the digest of all keys with their values and revisions
+/// @param count the number of keys
+/// @param history etcd's hash of the history since the last compaction; absent if the member is too old to provide it
+///     (3.2)
 public record StateDigest(long revision, String visible, long count, OptionalInt history) {
     private static final Duration CALL = Duration.ofSeconds(10);
 

@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 
-/// One watch over all keys that goes on at the next member when the one it was at goes away, and that checks
-/// that it misses nothing, sees nothing twice, and sees all in order.
+/// A watch on all keys that fails over to the next member and verifies that events arrive in order, without gaps or
+/// duplicates.
 ///
-/// Guarded by itself.
+/// Guarded by its own monitor.
 public final class VerifyingWatcher implements AutoCloseable {
     private static final long RETRY_NANOS = 20_000_000;
 

@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
-/// When which write was acknowledged, what failed, and every promise that was seen broken.
+/// Records when each write was acknowledged, which writes failed, and every observed violation.
 ///
-/// Guarded by itself: writers report from their own threads.
+/// Guarded by its own monitor, because writers report from their own threads.
 public final class WriteLog {
     private static final int MAX_BROKEN = 20;
 

@@ -1,11 +1,11 @@
-/// Real server processes on free ports with directories of their own: a [Program] is what to start, a [Member]
-/// one process of it that can be stopped, killed, frozen and started again (by another program too: that is an
-/// upgrade).
+/// Runs real server processes on free ports, each with its own directory. A [Program] is the executable to start. A
+/// [Member] is one process, which can be stopped, killed, suspended and restarted; restarting it with another program
+/// is an upgrade.
 ///
-/// A [Cluster] is several of them. [Writers] and [VerifyingWatcher] use it all the time and know at the end whether
-/// every promise was kept.
+/// A [Cluster] is a group of members. [Writers] and [VerifyingWatcher] use it continuously and report at the end
+/// whether all guarantees held.
 ///
-/// Ends only processes that it started, each by its own id.
+/// The package terminates only processes that it started, each by its process ID.
 @NullMarked
 package dev.cetera.lab.cluster;
 

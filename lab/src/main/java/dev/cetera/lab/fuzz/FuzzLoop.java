@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Feeds one target with mutations and keeps those by which it did something new: in the code that was
-/// reached, if that is watched, and in what came out. Each bug is told of once. Confined.
+/// Feeds mutated inputs to one target and keeps those that produce a new result or, if coverage is tracked, reach new
+/// code. Each bug is reported once. Confined to one thread.
 final class FuzzLoop {
     /// The pool forgets at random beyond this.
     private static final int MAX_POOL = 2_000;

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/// One target's part of the long mode, loaded by [InstrumentedClasses]: a thread that hunts, and one that
-/// tells how it goes and notices when an input is not done with after half a minute.
+/// The coverage-guided run of one target, loaded by [InstrumentedClasses]. One thread fuzzes; another reports progress
+/// and detects an input that takes longer than 30 seconds.
 final class FuzzSession implements ToIntFunction<List<String>> {
     private static final long PROGRESS_MILLIS = 5_000;
     static final long HANG_MILLIS = 30_000;

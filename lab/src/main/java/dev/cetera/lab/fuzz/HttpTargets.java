@@ -173,7 +173,7 @@ final class HttpTargets {
         return (List<ChannelHandler>) java.util.Objects.requireNonNull(handlers.invoke(null, pages, front, 60_000L));
     }
 
-    /// A member that takes messages and forgets them.
+    /// A receiver that accepts and discards messages.
     private static final class DiscardingReceiver implements RaftReceiver {
         @Override
         public long memberId() {

@@ -80,8 +80,8 @@ final class InstrumentedClasses extends ClassLoader {
                 classFile.parse(original), ClassTransform.transformingMethodBodies(new CoverageTransform(name)));
     }
 
-    /// Adds the calls to the code of one class. Places are numbered by its name and their order in it: the
-    /// same in each run.
+    /// Inserts coverage probes into one class. A probe's ID derives from the class name and the probe's position,
+    /// so it is the same in every run.
     private static final class CoverageTransform implements CodeTransform {
         private final String className;
         private int places;

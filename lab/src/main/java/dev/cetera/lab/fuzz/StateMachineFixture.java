@@ -22,7 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
 
-/// A state machine on a fake disk, with a cluster of one member to begin with. Confined.
+/// A state machine on a fake disk, initialized as a single-member cluster. Confined to one thread.
 final class StateMachineFixture implements Closeable {
     static final Path DIRECTORY = Path.of("/member/snap");
     static final Path DATABASE = DIRECTORY.resolve("db");

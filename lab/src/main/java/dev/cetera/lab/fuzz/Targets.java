@@ -7,7 +7,7 @@ import java.util.Map;
 
 /// All that is fuzzed, by name.
 final class Targets {
-    /// Makes a target with its seeds.
+    /// Creates a target with its seed inputs.
     @FunctionalInterface
     interface Factory {
         FuzzTarget make() throws IOException;

@@ -1,19 +1,16 @@
-/// Everything that reads bytes from outside is given bytes that nobody should send: what it takes must make
-/// sense, what it refuses it must refuse by an error of its own, and neither may cost more memory or time than
-/// the bytes are worth.
+/// Fuzzes every parser of external input. Accepted input must yield a valid result, rejected input must raise the
+/// parser's own error, and neither may cost memory or time out of proportion to the input's size.
 ///
-/// A [FuzzTarget] is one reader with its seeds and its oracle; [Targets] lists them. A [Mutator] makes inputs
-/// out of seeds: blindly ([Havoc]) and with knowledge of the form ([ProtoMutation], [JsonMutation],
-/// [WalFrames], [BoltPages]), and it repairs checksums, so that readers are reached behind them. [Oracle]
-/// judges one input, [Minimizer] makes a bad one small. The test command reads a fixed corpus and some
-/// thousand mutations of each target.
+/// A [FuzzTarget] is one parser with its seed inputs and its oracle; [Targets] lists them. A [Mutator] derives inputs
+/// from seeds, blindly ([Havoc]) or with knowledge of the format ([ProtoMutation], [JsonMutation], [WalFrames],
+/// [BoltPages]), and repairs checksums so that the code behind them is reached. [Oracle] checks one input, and
+/// [Minimizer] shrinks a failing one. The test suite runs a fixed corpus and a few thousand mutations per target.
 ///
-/// The long mode ([FuzzCommand], `bin/lab fuzz`) is guided by coverage: [InstrumentedClasses] loads the
-/// product with a counter at every branch, and [FuzzLoop] keeps what reaches something new. The usual fuzzer for
-/// Java, Jazzer, cannot instrument classes of this Java release; the JDK's own class-file interface can, and
-/// so no foreign agent is needed.
+/// The long mode ([FuzzCommand], `bin/lab fuzz`) is coverage-guided: [InstrumentedClasses] loads the product with a
+/// counter at every branch, and [FuzzLoop] keeps the inputs that reach new code. Jazzer, the usual Java fuzzer, cannot
+/// instrument classes of this Java release; the JDK's class-file API can, and needs no third-party Java agent.
 ///
-/// Not here: TLS, which is the JDK's, and the certificates and keys in an operator's files.
+/// Out of scope: TLS, which the JDK implements, and the operator's certificate and key files.
 @NullMarked
 package dev.cetera.lab.fuzz;
 

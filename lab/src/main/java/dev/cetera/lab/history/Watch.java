@@ -13,12 +13,12 @@ public record Watch(int number, List<WatchStream> legs) {
         legs = List.copyOf(legs);
     }
 
-    /// One stream of a watch, at one member.
+    /// One stream of a watch, to one member.
     ///
-    /// @param request as it was sent; its `start_revision` says where the leg begins
-    /// @param asked   when it was sent
-    /// @param told    the responses to this watch, in the order of their arrival
-    /// @param end     why there were no more
+    /// @param request the request as sent; its `start_revision` is where the stream begins
+    /// @param asked the time the request was sent
+    /// @param told the responses to this watch, in order of arrival
+    /// @param end the reason the stream ended
     public record WatchStream(
             String member, WatchCreateRequest request, long asked, List<TimedResponse> told, End end) {
         public WatchStream {
@@ -26,7 +26,7 @@ public record Watch(int number, List<WatchStream> legs) {
         }
     }
 
-    /// A response, and when it came.
+    /// A response and its arrival time.
     public record TimedResponse(long at, WatchResponse response) {}
 
     /// Why a leg has no more responses.

@@ -1,7 +1,7 @@
-/// What clients did and what they were told, with times: all that a checker of promises goes by.
+/// The timestamped requests and responses of clients, which are the input of the checkers.
 ///
-/// [History] is filled while clients run, in the simulator or against real processes, and read afterwards. An
-/// [Operation] is one unary call, a [Watch] one watcher of a client with all the streams that it took.
+/// A [History] is recorded while clients run, in the simulator or against real processes, and read afterwards. An
+/// [Operation] is one unary call; a [Watch] is one client watcher with all the streams it used.
 @NullMarked
 package dev.cetera.lab.history;
 

@@ -5,9 +5,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/// Very many clients at once, and hostile ones, each kind for some seconds. A server may turn them away.
+/// Floods a server with large numbers of clients and with misbehaving ones, each kind for a few seconds. The server may
+/// reject them.
 ///
-/// They run in the same process as the probes of [Pauses], so some of what those wait is the generator's doing.
+/// They share a process with the probes of [Pauses], so the load generator causes part of the measured latency.
 final class ConnectionFloods {
     private final List<String> endpoints;
     private final Settings writing;

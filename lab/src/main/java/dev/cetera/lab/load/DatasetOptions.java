@@ -2,7 +2,7 @@ package dev.cetera.lab.load;
 
 import picocli.CommandLine.Option;
 
-/// The options that say what a server holds.
+/// The options that define the data set.
 final class DatasetOptions {
     @Option(names = "--keys", description = "Size of the key space (${DEFAULT-VALUE}).")
     private int keys;

@@ -88,7 +88,7 @@ public final class Footprint implements Callable<Integer> {
         return 0;
     }
 
-    /// What one server goes through.
+    /// The measurement of one server.
     private final class Measurement {
         private final Program program;
         private final Member member;

@@ -183,7 +183,7 @@ public final class Pauses implements Callable<Integer> {
         }
     }
 
-    /// The works of one server, one after the other, while the probes go on.
+    /// The scenarios that run in sequence on one server while the probes continue.
     private final class Scenarios {
         private final Trial.Target target;
         private final Path file;

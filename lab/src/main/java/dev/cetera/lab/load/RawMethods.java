@@ -11,8 +11,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/// etcd's methods as the generator calls them: encoded requests go in; of a unary response only the size comes
-/// out.
+/// etcd's gRPC methods as the load generator calls them: requests are pre-encoded, and a unary response is reduced to
+/// its size.
 final class RawMethods {
     static final MethodDescriptor<byte[], Integer> PUT = unary("etcdserverpb.KV", "Put");
     static final MethodDescriptor<byte[], Integer> RANGE = unary("etcdserverpb.KV", "Range");

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// The options that say which servers are compared, and where their data lies.
+/// The options that select the servers to compare and the location of their data.
 final class ServerOptions {
     /// A long run of puts must not end at the default quota.
     private static final String ROOM = "--quota-backend-bytes=8589934592";

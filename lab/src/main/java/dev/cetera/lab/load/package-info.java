@@ -1,15 +1,15 @@
-/// The load generator: how fast a server is, how evenly, and at what cost.
+/// The load generator, which measures a server's throughput, latency distribution and resource use.
 ///
-/// Begin at [Bench], the command. A [Workload] says what is asked; its [Load] keeps a number of clients
-/// asking, each with one request in flight; the [Meter] counts and times the answers; a [Trial] puts one load
-/// on one server and makes a [Result] of it; [Report] and [Plot] show the results.
+/// Start at [Bench], the command. A [Workload] defines the requests. Its [Load] runs a number of clients, each with one
+/// request in flight, and the [Meter] counts and times the responses. A [Trial] runs one load against one server and
+/// produces a [Result]; [Report] and [Plot] present the results.
 ///
-/// Three more commands: [Idle] shows what a cluster takes that nobody uses, [Footprint] what one member takes of a
-/// machine, [Pauses] how long a few clients wait while a server does something big or [ConnectionFloods] come.
+/// There are three more commands. [Idle] measures the resource use of an idle cluster, and [Footprint] that of one
+/// member. [Pauses] measures the latency of a few clients during expensive server operations or [ConnectionFloods].
 ///
-/// Server and generator share a machine, so the generator is built to cost little: requests are byte templates
-/// in which only the key is exchanged ([Template]), responses are measured but not decoded, and everything
-/// runs on the transport's threads.
+/// The server and the generator share a machine, so the generator is designed to be cheap: requests are byte templates
+/// in which only the key changes ([Template]), responses are measured but not decoded, and everything runs on the
+/// transport's threads.
 @NullMarked
 package dev.cetera.lab.load;
 

@@ -1,4 +1,4 @@
-/// Runs the benches that stand beside the hot classes, in the tests of their modules.
+/// Runs the microbenchmarks, which are in the test sources of the modules whose hot classes they measure.
 @NullMarked
 package dev.cetera.lab.micro;
 

@@ -18,11 +18,12 @@ import java.util.TreeSet;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// One moment of who may do what, and what an entry of the log needs, as etcd 3.3 judges it. Immutable.
+/// The auth state at one point in the log, and the permissions that a log entry requires under etcd 3.3's rules.
+/// Immutable.
 ///
-/// @param revision rises with every change, but not when access control is turned on
-/// @param users    and their roles
-/// @param roles    and their permissions, by key, those of one key as etcd has them
+/// @param revision incremented by every change except enabling authentication
+/// @param users the users and their roles
+/// @param roles the roles and their permissions, sorted by key, with equal keys in etcd's order
 public record AuthModel(
         boolean enabled,
         long revision,

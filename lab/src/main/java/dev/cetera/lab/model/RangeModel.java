@@ -8,8 +8,8 @@ import dev.cetera.api.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.Comparator;
 
-/// What a range request shows of the keys of a moment: fetch, filter, sort, cut. Among equals the order of the
-/// keys stays, which is one of the orders that etcd leaves open.
+/// The model of a range request: fetch, filter, sort, truncate. Ties keep key order, which is one of the orders that
+/// etcd allows.
 final class RangeModel {
     private RangeModel() {}
 

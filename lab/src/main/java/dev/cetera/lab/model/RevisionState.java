@@ -6,12 +6,12 @@ import dev.cetera.api.mvccpb.KeyValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// All keys at one revision, and the way back to those before. Immutable.
+/// All keys at one revision, with links to earlier revisions. Immutable.
 ///
-/// @param events of this revision, in order, with what was before them
-/// @param before null at the first revision
-/// @param jump   some way back: `n` revisions are gone in O(log n) steps (the skew binary numbers of Myers)
-/// @param print  nearly certainly another one for another history
+/// @param events the events of this revision, in order, with their previous key-values
+/// @param before the previous revision; null for the first
+/// @param jump a skip pointer for going back `n` revisions in O(log n) steps (Myers's skew-binary scheme)
+/// @param print a fingerprint that almost certainly differs between histories
 record RevisionState(
         long revision,
         SortedTree<ByteString, KeyValue> keys,

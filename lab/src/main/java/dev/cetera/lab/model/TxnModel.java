@@ -22,8 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One request at work: its changes share a revision, and what it does later sees what it did before.
-/// Confined.
+/// The execution of one request: its changes share a revision, and later operations see the effects of earlier ones.
+/// Confined to one thread.
 final class TxnModel {
     private final State state;
     private final RevisionState start;

@@ -1,5 +1,5 @@
-/// What the store must be, written to be obvious and never to change: [dev.cetera.lab.model.State] is one
-/// moment of it, a request makes the next one and an outcome.
+/// The reference model of the store, simple and immutable by design. A [dev.cetera.lab.model.State] is the store at one
+/// point in time; applying a request yields the next state and an outcome.
 @NullMarked
 package dev.cetera.lab.model;
 

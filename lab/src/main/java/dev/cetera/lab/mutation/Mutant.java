@@ -27,7 +27,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/// The product and its simulation, loaded anew with some classes changed. What is loaded goes away with this
+/// The product and the simulator, reloaded with some classes modified. The loaded classes are released with this
 /// object.
 final class Mutant {
     private static final String OURS = "dev.cetera.";

@@ -1,11 +1,11 @@
-/// The product broken on purpose, to see that the simulator notices.
+/// Mutation testing: verifies that the simulator detects bugs deliberately added to the product.
 ///
-/// A [Mutation] is a small edit of the product's source: an old bug of etcd, or one that somebody might make.
-/// They are written down as diffs, in the resources of this package. [Mutant] makes the edit in memory,
-/// compiles that file, and loads the whole product anew with it; [Trial] runs the simulation on it seed by
-/// seed until a promise is seen to be broken. [MutationsCommand] does that for the whole list.
+/// A [Mutation] is a small source edit that reproduces a past etcd bug or a plausible mistake. Mutations are stored as
+/// diffs in this package's resources. [Mutant] applies the edit in memory, compiles the file, and reloads the product
+/// with it. [Trial] runs the simulation seed by seed until it detects a violation. [MutationsCommand] does this for the
+/// whole list.
 ///
-/// A diff that does not fit the source any more is a failure, too: so the list stays true to the code.
+/// A diff that no longer applies is also a failure, which keeps the list in sync with the code.
 @NullMarked
 package dev.cetera.lab.mutation;
 

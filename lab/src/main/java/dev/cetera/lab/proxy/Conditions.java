@@ -17,7 +17,7 @@ public record Conditions(
     /// Connections are reset, those that there are and those to come.
     public static final Conditions REFUSED = FAIR.with(LinkState.REFUSED);
 
-    /// Whether bytes get through.
+    /// Whether a link forwards bytes.
     public enum LinkState {
         OPEN,
         SILENT,

@@ -4,14 +4,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// Finds in the requests of a connection between members who sends them, and whether one of them is a
-/// snapshot.
+/// Inspects the requests on a peer connection to identify the sender and to detect snapshots.
 ///
-/// Not each request of a member names its sender (questions for the version don't), and connections are used
-/// again: so it goes on looking until it has found one. Nothing is decoded; the header is looked for in the
-/// bytes, in pieces as they come.
+/// Not every request names its sender (version requests do not), and connections are reused, so the scan continues
+/// until one does. Requests are not parsed; the raw bytes are searched for the header as they arrive.
 ///
-/// Confined to the thread that reads, but for [#carriesSnapshot].
+/// Confined to the reading thread, except for [#carriesSnapshot].
 final class PeerRequestInspector {
     private static final String SENDER = "\r\nx-server-from:";
     private static final String SNAPSHOT = "post /raft/snapshot ";

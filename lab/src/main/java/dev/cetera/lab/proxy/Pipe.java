@@ -9,9 +9,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One direction of a [ProxyConnection]. A reading thread fills a bounded queue, a writing one empties it under the
-/// conditions of the moment; so a delay costs no throughput, and a way that is silent fills up and then holds
-/// its sender, as the kernels' buffers would.
+/// One direction of a [ProxyConnection]. A reader thread fills a bounded queue, and a writer thread drains it under the
+/// current link conditions. A delay therefore costs no throughput, and a stalled link fills up and then applies
+/// backpressure to the sender, as kernel buffers would.
 final class Pipe {
     private static final int PIECE = 16 << 10;
 

@@ -5,9 +5,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
-/// One connection through a [Proxy]: two sockets, and a [Pipe] for each direction between them.
+/// One connection through a [Proxy]: two sockets and a [Pipe] for each direction.
 ///
-/// Shared: its ways run in threads of their own, and anybody may end it.
+/// Thread-safe: the pipes run on their own threads, and any thread may close the connection.
 final class ProxyConnection {
     private final Network network;
     private final Socket caller;

@@ -1,12 +1,11 @@
-/// A network between processes of this machine that can be made worse: TCP proxies that hold back, slow down,
-/// cut off and break what goes through them.
+/// Network fault injection between local processes: TCP proxies that delay, throttle, partition and break connections.
 ///
-/// Begin at [Network]: who may speak to whom, and how well. A [Proxy] stands in front of one port of a server,
-/// a [ProxyConnection] is one connection through it, with a [Pipe] for the bytes of each direction. Requests between
-/// members name their sender ([PeerRequestInspector]), so that single pairs can be parted, in one direction only, too.
+/// Start at [Network], which defines the conditions between each pair of endpoints. A [Proxy] fronts one server port. A
+/// [ProxyConnection] is one connection through it, with a [Pipe] for each direction. Peer requests name their sender
+/// ([PeerRequestInspector]), so individual pairs can be partitioned, in one direction or both.
 ///
-/// TCP loses no bytes, and so nothing is dropped: what can't pass waits, as it would in the buffers of the
-/// kernels, and arrives late; or the connection ends and nobody knows how far it came.
+/// TCP loses no bytes, so the proxies drop none. Blocked bytes wait, as they would in kernel buffers, and arrive late;
+/// or the connection closes and the sender cannot know how much was delivered.
 @NullMarked
 package dev.cetera.lab.proxy;
 

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/// Come to a member as each of the users, for what the log can't show: that the right ones are let in to what is
-/// not asked for there, and nobody else to what only the right ones ever try. Confined.
+/// Sends requests to a member as each user, to check what the log cannot show: that authorized users are admitted to
+/// operations that bypass the log, and that other users are denied operations that the workload only attempts with
+/// permission. Confined to the simulation thread.
 final class AuthProbes {
     /// As the end of a range in a request: none.
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// Bits that turn over on a disk while nobody looks. Confined.
+/// Injects silent bit flips on a disk. Confined to the simulation thread.
 final class BitFlips {
     /// What came of it.
     enum Outcome {
@@ -30,7 +30,7 @@ final class BitFlips {
         FOUND_BY_COMPARING
     }
 
-    /// Opens a member on another disk than its own.
+    /// Opens a member on a disk other than its own.
     @FunctionalInterface
     interface Opener {
         Engine open(FakeDisk disk) throws IOException;

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/// Carries out one [InjectedBug], and lets everything be where there is none. Confined.
+/// Injects one [InjectedBug]; has no effect if there is none. Confined to the simulation thread.
 final class BugInjector {
     private final InjectedBug injectedBug;
 

@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The tokens of a member beside an obvious twin of them. Each is good for its user from the entry that made it
-/// known on, until an entry ends it or nobody has used it for its time. Confined.
+/// Checks a member's token provider against a reference model. A token is valid for its user from the entry that
+/// registers it until an entry invalidates it or it has been idle for its TTL. Confined to the simulation thread.
 final class CheckedTokenProvider implements TokenProvider {
     /// @param deadlineNanos by the member's clock
     private record Session(String user, long deadlineNanos) {}

@@ -13,8 +13,9 @@ import java.lang.reflect.Proxy;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A member's node whose threads are now and then held up when they have just read a range, as any may be: its
-/// service gets what was read when the store has gone on. All else goes to the node and back as it is. Confined.
+/// Wraps a member's node and occasionally stalls a thread just after a range read, as can happen to any thread, so that
+/// the service receives the result after the store has advanced. All other calls pass through unchanged. Confined to
+/// the simulation thread.
 final class DelayingNode implements InvocationHandler {
     private final Node node;
     private final SimServices.Executors executors;

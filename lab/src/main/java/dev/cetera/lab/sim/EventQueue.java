@@ -3,14 +3,14 @@ package dev.cetera.lab.sim;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/// True time, and what is to happen in it. Events of one moment happen in the order in which they were asked
-/// for, so a run is the same each time. Confined.
+/// The simulation's global time and its scheduled events. Simultaneous events run in the order in which they were
+/// scheduled, so runs are deterministic. Confined to the simulation thread.
 final class EventQueue {
     static final long MICROSECOND = 1_000;
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000_000_000;
 
-    /// Something that happens, and may fail the simulation.
+    /// A scheduled action, which may fail the simulation.
     @FunctionalInterface
     interface Action {
         void happen() throws Exception;

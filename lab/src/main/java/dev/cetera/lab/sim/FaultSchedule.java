@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/// What goes wrong, and what operators do meanwhile. Each seed has its own selection, so that a rare
-/// coincidence of two troubles is not always buried under all the others. Confined.
+/// Schedules faults and concurrent operator actions. Each seed enables its own subset, so that a rare combination of
+/// two faults is not always masked by the others. Confined to the simulation thread.
 final class FaultSchedule {
     enum Kind {
         POWER,
@@ -64,7 +64,7 @@ final class FaultSchedule {
         INTERRUPTED_CHANGE
     }
 
-    /// The cluster, as far as troubles concern it.
+    /// The cluster operations that fault injection needs.
     interface FaultTarget {
         List<Host> hosts();
 

@@ -33,9 +33,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What is said when the troubles are over: the cluster gets well by itself within a bounded time, everybody who
-/// asks from then on is answered, all members are the same and have let go of what is over, and the history keeps
-/// all promises. Confined.
+/// The checks that run after faults stop: the cluster recovers by itself within a bounded time, every later request
+/// gets a response, all members have the same state and have released what finished work held, and the history
+/// satisfies all guarantees. Confined to the simulation thread.
 final class FinalChecks {
     private static final long HEALS_WITHIN = 60 * EventQueue.SECOND;
     private static final long STEP = 200 * EventQueue.MILLISECOND;

@@ -63,7 +63,7 @@ final class Host implements SimChannel.Target {
     private static final Stage[] STAGES = Stage.values();
     private static final int WAL_SEGMENT_BYTES = 6_000;
 
-    /// What a host needs to know of the world around it.
+    /// What a host needs from the surrounding simulation.
     interface Environment {
         RaftTransport link(Host host);
 
@@ -833,7 +833,7 @@ final class Host implements SimChannel.Target {
         };
     }
 
-    /// Other threads of a member, for what may take long.
+    /// A member's executors for long-running work.
     private final class Executors implements SimServices.Executors {
         private final int born;
 

@@ -1,7 +1,7 @@
 package dev.cetera.lab.sim;
 
-/// Ways in which a cluster could be broken, to see whether it would be noticed. The product is not touched:
-/// its disk or its network is changed so that all goes as if it had the fault.
+/// Bugs that can be injected into a cluster to verify that the checks detect them. The product is not modified: its
+/// disk or network is altered to produce the bug's effect.
 enum InjectedBug {
     NONE,
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// What must hold at every moment of a cluster, seen from outside: from the messages that leave, from the logs
 /// on the disks, and from what the members say of themselves. Confined.
 final class Invariants implements LogView.Listener {
-    /// Told of moments in which a trouble does more harm than in others.
+    /// Notified at points where a fault is especially likely to do damage.
     interface CriticalPoints {
         /// It begins to lead.
         void elected(Host leader);
@@ -38,10 +38,10 @@ final class Invariants implements LogView.Listener {
 
     private record Vote(long voter, long term) {}
 
-    /// The last promise of a member to have an entry.
+    /// A member's latest acknowledgement that it has an entry.
     private record Acknowledgement(long term, Entry entry) {}
 
-    /// How far one life of a member was looked at.
+    /// How far one run of a member, from start to crash or stop, has been checked.
     private static final class CheckedPrefix {
         final int life;
         long checked;

@@ -13,8 +13,8 @@ import dev.cetera.lab.history.Outcome;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What clients were told of the members, and of users and roles: it was so after some entry of the log, perhaps
-/// long ago.
+/// Checks the member, user and role lists returned to clients: each must match the state after some log entry, however
+/// old.
 final class ListResponseChecker {
     private ListResponseChecker() {}
 

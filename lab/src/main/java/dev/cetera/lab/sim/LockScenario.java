@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Three who want the same lock, one after the other. The first one has it, and the second one gives up: the third
-/// one has nobody right before it any more, and the lock is not free. Whoever is refused, or slow to come into the
-/// line, has reasons of its own, and then this says nothing. Confined.
+/// Three clients queue for the same lock. The first holds it and the second cancels, so the third loses its predecessor
+/// although the lock is still held. The scenario is inconclusive if a client is rejected or slow to enqueue. Confined
+/// to the simulation thread.
 final class LockScenario {
     private static final ByteString LOCK = ByteString.copyFromUtf8("lock");
     private static final long STEP = 10 * EventQueue.MILLISECOND;

@@ -3,7 +3,7 @@ package dev.cetera.lab.sim;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.Message;
 
-/// Messages as a trace shows them. The text is only made when it is shown.
+/// Formats messages for the trace, lazily.
 record MessageFormatter(Message message) {
     static Object of(Message message) {
         return new MessageFormatter(message);

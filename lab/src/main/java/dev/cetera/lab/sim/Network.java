@@ -45,7 +45,7 @@ final class Network {
     /// written it down. The others are spoken to by those who have.
     private static final long MOVING = 10 * EventQueue.SECOND;
 
-    /// The way from one host to another.
+    /// The route from one host to another.
     private static final class Route {
         boolean cut;
         long extraNanos;

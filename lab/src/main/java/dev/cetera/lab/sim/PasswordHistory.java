@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/// All passwords that users ever had, as the log tells. A token is given for the one that holds when the log makes
-/// the token known, whatever held when it was asked for. Confined.
+/// Every password that each user has had, according to the log. A token must be issued for the password that is current
+/// when the log registers the token, regardless of the one current at the time of the request. Confined to the
+/// simulation thread.
 final class PasswordHistory {
     /// A user's from the entry at `index` on.
     private record Password(String user, long index, ByteString hash) {}

@@ -3,8 +3,8 @@ package dev.cetera.lab.sim;
 import com.google.protobuf.ByteString;
 import dev.cetera.auth.PasswordHasher;
 
-/// No hashing at all: good hashes take more time than a simulation has, and chance that does not come from its
-/// seed.
+/// A hasher that does not hash. Real hashes are too slow for a simulation and use randomness that does not come from
+/// its seed.
 enum PlainPasswordHasher implements PasswordHasher {
     INSTANCE;
 

@@ -7,10 +7,17 @@ import dev.cetera.node.Callback;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What only a cluster at rest can be held to: to hand over, and to forget no renewal then, to be read from before
-/// anybody writes, to go on when a handover comes to nothing, and to say so, to ask the leader again, to do without
-/// it, to keep it while a few hear nobody, and to know after a power failure all that it knew before. Amid troubles
-/// whoever fails in that has an excuse, and amid requests what is forgotten comes again. Confined.
+/// Checks behavior that can only be required of an idle, fault-free cluster. The cluster must:
+///
+/// - transfer leadership without losing a lease renewal;
+/// - serve reads before the first write;
+/// - report a failed leadership transfer and keep working;
+/// - retry requests to the leader, and cope with losing it;
+/// - keep its leader while a minority receives no messages;
+/// - retain all its state across a power failure.
+///
+/// Under faults any of these may legitimately fail, and under load later requests mask lost state. Confined to the
+/// simulation thread.
 final class QuiescentScenarios {
     /// Longer than any election timeout, than two looks of a leader for its quorum, and than members keep files
     /// that a newer snapshot stands for.

@@ -8,8 +8,9 @@ import dev.cetera.lab.history.Outcome;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Whose file had reached its quota, and when. All members carry out what is in the log, whether there is room or
-/// not; but one that had none says so to its client, and raises the alarm that keeps more from coming. Confined.
+/// Tracks which members' backends reached the quota, and when. Every member applies committed entries even when over
+/// quota, but a member that was over quota returns an error to its client and raises the alarm that blocks further
+/// writes. Confined to the simulation thread.
 final class QuotaTracker {
     /// A member as it was seen last.
     private record Seen(int life, long revision, boolean isFull) {}

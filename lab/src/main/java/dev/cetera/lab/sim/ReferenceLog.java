@@ -55,9 +55,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The one log that all members must agree on, and what follows from it: the state after each entry, as an
-/// obvious model has it, and the result of each request. What was committed first counts; whoever has it
-/// differently later breaks a promise. Confined.
+/// The log that all members must agree on, with the model's state after each entry and the result of each request. The
+/// first entry committed at an index is authoritative; a member that later has a different one violates a guarantee.
+/// Confined to the simulation thread.
 final class ReferenceLog {
     /// What made a revision.
     private record Change(InternalRaftRequest request, Outcome<? extends Message> outcome) {}
@@ -69,10 +69,10 @@ final class ReferenceLog {
 
     private record EndedLease(long lease, long index) {}
 
-    /// What a reader in a life of a member has in hand.
+    /// The view that a reader holds during one run of a member.
     private record HeldView(int life, View view) {}
 
-    /// The state after one entry.
+    /// The state after applying one entry.
     private record AppliedState(long revision, long compacted, Set<Long> leases, Set<Long> members, AuthModel access) {}
 
     /// All state of a member at one index, as far as others must have the same.

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The seeds that have begun and not ended, each in a thread of its own: one that runs in a circle, or waits for
-/// what never comes, does not say so itself. Guarded by itself.
+/// Tracks the running seeds, each on its own thread, to detect those stuck in a loop or a deadlock, which cannot report
+/// that themselves. Guarded by its own monitor.
 final class SeedWatchdog {
     /// So many looks, one a second, a seed may take: making a history small takes minutes. Looks are counted and
     /// not time, as nobody looks while the process is stopped.

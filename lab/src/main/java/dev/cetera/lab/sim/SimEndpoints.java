@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// The ways of clients to all hosts. Confined.
+/// The client endpoints of all simulated hosts. Confined to the simulation thread.
 final class SimEndpoints implements Endpoints {
     private final EventQueue eventQueue;
     private final Trace trace;

@@ -17,16 +17,17 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Random;
 
-/// Sizes of all members of one cluster, far smaller than those of real ones, so that what is rare there
-/// happens here: logs are cut and sent entry by entry, watchers fall out of the ring and read the past page by
-/// page, responses are split, a dozen keys make a tree, a single one a long list. Immutable.
+/// The size limits of all members of one simulated cluster. They are far below production values so that rare paths
+/// become common: logs are truncated and sent entry by entry, watchers fall out of the ring and page through history,
+/// responses are split, a dozen keys make a tree, and a single key makes a long list. Immutable.
 ///
-/// @param snapshotCount entries between two snapshots
-/// @param ringRevisions that watchers in step are fed from
-/// @param quotaBytes    of the backend file; 0 for the usual one
-/// @param smallPages    of the backend file, until it is written anew: some hundred changes are three levels then
-/// @param unreadBytes   of events, from which on whoever watches is waited for
-/// @param checkNanos    between two looks of a leader whether all have the same keys; 0 for none
+/// @param snapshotCount the entries between two snapshots
+/// @param ringRevisions the revisions in the ring that feeds synced watchers
+/// @param quotaBytes the backend quota; 0 for the default
+/// @param smallPages whether the backend uses small pages until it is rewritten, so that a few hundred changes make a
+///     three-level tree
+/// @param unreadBytes the unread event bytes at which a watch stream applies backpressure
+/// @param checkNanos the interval between the leader's corruption checks; 0 disables them
 record SimLimits(
         long snapshotCount,
         LogLimits logLimits,

@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 
-/// Messages as bytes.
+/// Serializes messages for simulated calls.
 final class SimMarshalling {
     private SimMarshalling() {}
 
@@ -19,8 +19,8 @@ final class SimMarshalling {
         }
     }
 
-    /// A message for the trace: its text is only made when somebody looks, and its hash is that of its bytes,
-    /// which is the same in every process.
+    /// A message in the trace. Its text is built lazily, and its hash is that of its bytes, so it is the same in
+    /// every process.
     record TracedMessage(Object message, byte[] bytes) {
         private static final int MOST_CHARACTERS = 400;
 

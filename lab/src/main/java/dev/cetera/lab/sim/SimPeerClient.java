@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One member's questions to others. They and their answers travel as messages do, and like them are lost.
-/// Confined.
+/// Sends one member's requests to its peers. Requests and responses cross the simulated network like raft messages, and
+/// can be lost in the same way. Confined to the simulation thread.
 final class SimPeerClient implements PeerClient {
     private static final long GIVES_UP = EventQueue.SECOND;
 
@@ -28,7 +28,7 @@ final class SimPeerClient implements PeerClient {
         this.network = network;
     }
 
-    /// Asks on the host that is asked; what it completes travels back.
+    /// Runs on the target host; the result it completes with is sent back.
     @FunctionalInterface
     private interface PeerRequest<T> {
         void ask(Host asked, CompletableFuture<T> answer);

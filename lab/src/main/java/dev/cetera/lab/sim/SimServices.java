@@ -18,12 +18,12 @@ import io.grpc.HandlerRegistry;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
-/// All that a member in the simulation serves to its clients: the same gRPC services as in a process, with
-/// nothing but its threads exchanged.
+/// The client-facing gRPC services of a simulated member. They are the production services with only their threads
+/// replaced.
 ///
-/// @param watching to be turned
+/// @param watching the watch dispatcher, which the simulation must drive
 record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher watching, HandlerRegistry services) {
-    /// What a process has other threads for.
+    /// The work that a real process runs on other threads.
     interface Executors {
         void run(Runnable task);
 

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// What a service sends on a [SimServerCall] past gRPC, as on a member's port. An event loop sees to it, in the
-/// order in which it was asked to. Events wait while their client has no room; they go before the end of the call,
-/// and are let go when the client has gone. Confined.
+/// Writes a service's responses to a [SimServerCall] directly, bypassing gRPC as a real listener does. An event loop
+/// performs the writes in submission order. Events wait while the client applies backpressure, are sent before the call
+/// closes, and are released if the client disconnects. Confined to the simulation thread.
 final class SimStreamWriter implements DirectConnection {
     /// The only one of its connection.
     private static final int STREAM = 1;

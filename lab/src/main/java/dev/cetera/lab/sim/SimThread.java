@@ -6,12 +6,12 @@ import java.util.concurrent.locks.AbstractOwnableSynchronizer;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Work of a member on a thread of its own, as it would be in a process, and yet in an order that the seed
-/// decides: it moves only while the simulation waits for it, from one operation on the disk to the next.
+/// Runs a member's work on a separate thread, as a real process would, but in an order that the seed determines: the
+/// thread advances only while the simulation waits for it, from one disk operation to the next.
 ///
-/// When the simulation's thread runs into a lock that the work holds, the work goes on without being told, as
-/// far as the lock, just as two real threads would come past each other. So of the two threads only one moves
-/// at any time, and which one does not depend on their speed.
+/// If the simulation thread blocks on a lock that the work holds, the work advances on its own until it releases the
+/// lock, as with two real threads. Only one of the two threads runs at a time, and which one does not depend on their
+/// speed.
 final class SimThread {
     /// Of each one's thread.
     static final String NAME = "strand";

@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 public final class SimulationFailure extends AssertionError {
     private static final long serialVersionUID = 1;
 
-    /// What is left to look at.
+    /// The artifacts of a failed run.
     ///
-    /// @param lastLines of the trace
-    /// @param disks     by host, as they were when it failed
-    /// @param traceHash of all that happened: the same in a replay
+    /// @param lastLines the last lines of the trace
+    /// @param disks each host's disk at the time of the failure
+    /// @param traceHash the hash of the whole trace, which a replay reproduces
     record Artifacts(String lastLines, History history, Map<String, FakeDisk> disks, long traceHash) {}
 
     private final long seed;

@@ -7,9 +7,9 @@ import dev.cetera.v2.V2Store;
 import java.util.List;
 import java.util.Random;
 
-/// Clients of the v2 API, which only members of etcd serve: these pass their requests on to the leader, and all
-/// members carry them out. Files that end soon are put, and directories deleted with all that is in them. Each
-/// member has its own clock, and yet all must have the same tree after the same entry. Confined.
+/// Simulates v2 API clients. Only etcd members serve that API, but they forward its requests to the leader and all
+/// members apply them. The clients put files with short TTLs and delete directories recursively. Although each member
+/// has its own clock, all must have the same tree after the same entry. Confined to the simulation thread.
 final class V2Clients {
     private static final int PAUSE_MILLIS = 600;
     private static final int MOST_TTL_MILLIS = 3_000;

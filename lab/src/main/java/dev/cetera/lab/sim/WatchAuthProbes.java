@@ -17,10 +17,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Those who watch with rights that end, one after the other, each for a while at one member: with a token that
-/// the log knows, or as nobody where it knows none. Nobody is told of a change that was made when he had lost the
-/// right to it, but he is told of that; and no member without a leader keeps who wants to be sent away then, nor
-/// sends him away when it has one. Where nothing changes, watchers are told that. Confined.
+/// Opens watches whose permissions get revoked, one at a time, each for a while on one member. A watcher uses a token
+/// registered in the log, or none if there is no such token. The probes check that a watcher receives no change made
+/// after it lost permission, and is notified of the loss; that a watcher that requires a leader is disconnected when
+/// its member has none, and only then; and that idle watchers receive progress notifications. Confined to the
+/// simulation thread.
 final class WatchAuthProbes {
     private static final int PAUSE_MILLIS = 1_000;
 

@@ -1,30 +1,32 @@
-/// Whole members in one thread, on disks, clocks, a network and an order of events that come from one seed.
+/// Deterministic simulation: whole members run in one thread, with disks, clocks, network and event order derived from
+/// one seed.
 ///
-/// [Simulation] runs random requests against a member ([dev.cetera.node.engine.Engine] on a `FakeDisk`), cuts its
-/// power at any write or sync, starts it again and compares it with `Model`, a store that nobody has to
-/// restart or to wait for: all that was acknowledged is there, nothing is there by halves, hash and revision
-/// agree. [FileSimulation] does the like to a backend file alone, which is larger than any simulated member's.
+/// [Simulation] sends random requests to one member ([dev.cetera.node.engine.Engine] on a `FakeDisk`), cuts its power
+/// at any write or sync, restarts it, and compares it with `Model`, a synchronous store that never restarts. Every
+/// acknowledged write must be present, no write may be partial, and hash and revision must match. [FileSimulation] does
+/// the same for a backend file alone, larger than that of any simulated member.
 ///
-/// [ClusterSimulation] does that to a cluster of any size. `EventQueue` is true time; each `Host` has a disk, a
-/// clock and a pace of its own; the `Network` between members loses, delays, doubles and reorders. Clients are
-/// a [dev.cetera.lab.workload.Workload]: they ask the gRPC services of the members (`SimServices`) through a
-/// `SimChannel`, byte for byte, and calls break as calls do; what a member's port sends past gRPC goes by a
-/// `SimStreamWriter`. `FaultSchedule` befall all of them, `Operators` look after the cluster meanwhile, `V2Clients` ask
-/// for what members of etcd would pass on, and `BitFlips` damages disks. A defragmentation is a `SimThread`: a thread
-/// that moves only when it is told to.
+/// [ClusterSimulation] does the same for a cluster of any size. `EventQueue` is the global time. Each `Host` has its
+/// own disk, clock and speed, and the `Network` between members drops, delays, duplicates and reorders messages. The
+/// clients are a [dev.cetera.lab.workload.Workload]. They call the members' gRPC services (`SimServices`) with
+/// serialized messages through a `SimChannel`, and calls can fail as real ones do; responses that bypass gRPC go
+/// through a `SimStreamWriter`. `FaultSchedule` injects faults into all of these, `Operators` administer the cluster
+/// meanwhile, `V2Clients` send the requests that etcd members would forward, and `BitFlips` corrupts disks.
+/// Defragmentation runs on a `SimThread`, which advances only when the simulation lets it.
 ///
-/// Two judges know nothing of each other. `Invariants` are looked at after every step, from outside: by the
-/// messages that leave and by the logs as they stand on the disks (`LogView`); `ReferenceLog` is the one log that all
-/// must agree on, with the state and the answers that follow from it; `WatchAuthProbes` watch with rights that end by
-/// it, `AuthProbes` ask for what only some users may have, and `Backups` are opened. The other one only knows what
-/// clients did and were told, and when leases ended, and has the checkers of [dev.cetera.lab.check] look at that
-/// when all is over: in the end the troubles stop, and within a bounded time all must be well again, and nothing be
-/// kept of what is over (`FinalChecks`). Some clusters are tried once more then, while nobody asks anything of them
-/// (`QuiescentScenarios`), others by `LockScenario` for a lock. [InjectedBug] breaks a cluster on purpose, to see that
-/// it is noticed.
+/// There are two independent sets of checks. The first observes the members from outside after every step. `Invariants`
+/// inspects outgoing messages and the logs on disk (`LogView`). `ReferenceLog` is the log that all members must agree
+/// on, with the resulting states and responses. `WatchAuthProbes` watch with permissions that this log revokes,
+/// `AuthProbes` send requests that only some users may make, and `Backups` are opened and verified.
 ///
-/// `Seeds` runs many of them on all processors. A failing seed leaves `SimEvidence`, and says how to replay
-/// it; one that does not end is found by `SeedWatchdog`.
+/// The second set sees only client requests, responses and lease expiries, and runs the checkers of
+/// [dev.cetera.lab.check] on them at the end. By then the faults have stopped; the cluster must recover within a
+/// bounded time and release what finished work held (`FinalChecks`). Some clusters are then tested while idle
+/// (`QuiescentScenarios`), others with `LockScenario`. [InjectedBug] breaks a cluster deliberately to verify that the
+/// checks detect it.
+///
+/// `Seeds` runs many simulations on all processors. A failing seed writes `SimEvidence` and prints how to replay it;
+/// `SeedWatchdog` detects seeds that do not terminate.
 @NullMarked
 package dev.cetera.lab.sim;
 

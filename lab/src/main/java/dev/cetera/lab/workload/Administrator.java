@@ -31,8 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Makes users and roles, changes what they may do one step at a time, and turns access control on and off;
-/// off in the end. Gets root a token whenever one is wanted. What is refused is let be. Confined.
+/// Creates users and roles, changes their permissions one step at a time, and toggles authentication, leaving it
+/// disabled at the end. Obtains a root token on demand. Rejected requests are ignored. Confined to the workload's
+/// scheduler.
 final class Administrator {
     private static final int ROLES = 3;
     private static final DurationRange PAUSE = DurationRange.ofMillis(20, 600);

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes one call after another, mostly to the same member as long as that one answers.
+/// Makes sequential calls, usually to the same member as long as it responds.
 final class Client {
     private final WorkloadContext context;
     private final Workload.Plan plan;

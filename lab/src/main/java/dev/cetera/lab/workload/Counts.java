@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// How often clients have raised each counter.
+/// The number of times that clients have incremented each counter.
 final class Counts {
     private final SortedMap<ByteString, Workload.Count> counts =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());

@@ -3,10 +3,10 @@ package dev.cetera.lab.workload;
 import java.time.Duration;
 import java.util.Random;
 
-/// A range of lengths of time. Immutable.
+/// A range of durations. Immutable.
 ///
-/// @param least in nanoseconds, at least 0
-/// @param most  in nanoseconds, inclusive
+/// @param least the minimum in nanoseconds, at least 0
+/// @param most the maximum in nanoseconds, inclusive
 public record DurationRange(long least, long most) {
     public DurationRange {
         if (least < 0 || most < least) {

@@ -2,7 +2,7 @@ package dev.cetera.lab.workload;
 
 import io.grpc.Channel;
 
-/// A way to a member.
+/// A connection to a member.
 ///
-/// @param member its name, as it is to stand in the history
+/// @param member the member's name as recorded in the history
 public record Endpoint(String member, Channel channel) {}

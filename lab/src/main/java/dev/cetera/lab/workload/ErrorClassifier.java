@@ -13,11 +13,11 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 
-/// Which errors say that nothing was done and nothing will be. Whatever is not in the table leaves it open: an
-/// error of the transport, a time-out, a member that stops, a text that nobody knows. It is better to leave
-/// open what is certain than to be certain of what is not: a checker that is told a lie accuses the innocent.
+/// Identifies the errors that guarantee that a request had no effect and never will. Any error not in the table leaves
+/// the outcome unknown: transport errors, timeouts, a stopping member, unrecognized messages. The table is
+/// conservative, because a wrong claim of certainty would make a checker report a false violation.
 final class ErrorClassifier {
-    /// Why nothing was done.
+    /// The reason a request had no effect.
     enum Reason {
         /// The member looks at the request before it tells anybody of it, and stops there.
         NOT_PROPOSED,

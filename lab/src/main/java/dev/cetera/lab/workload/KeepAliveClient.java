@@ -11,9 +11,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/// Renews a lease over a stream again and again, one renewal after the answer to the other, and stops after a
-/// while: the lease ends then, unless others renew it. When a stream breaks or falls silent, it goes on
-/// through another one.
+/// Renews a lease over a stream, sending each keep-alive after the previous response, and stops after a while. The
+/// lease then expires unless other clients renew it. If the stream fails or stalls, the client continues on a new one.
 final class KeepAliveClient {
     private static final DurationRange BETWEEN_RENEWALS = DurationRange.ofMillis(50, 3_000);
     private static final int RENEWALS = 8;

@@ -4,13 +4,12 @@ import com.google.protobuf.ByteString;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// The keys and values of a run: few keys, so that clients meet; and no value twice but the empty one, so that
-/// nearly every write can be told from every other. One key ends and some values begin with a byte above 127:
-/// whoever takes bytes for signed puts them in another order. One key is so long that its length takes more than a
-/// byte.
+/// The keys and values of a run. There are few keys, so that clients contend. Values other than the empty one are
+/// unique, so that almost every write is identifiable. One key ends, and some values begin, with a byte above 127,
+/// which exposes signed byte comparisons. One key is long enough that its length takes more than one byte.
 ///
 /// ```
-/// counter/0 counter/1 ...   only counted up
+/// counter/0 counter/1 ...   only incremented
 /// key/a key/b key/c ...     everything else
 /// ```
 final class Keyspace {

@@ -17,9 +17,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What clients have heard of, so that what they ask next is to the point: revisions that exist or have just
-/// been compacted, leases that may still live, keys as they were last seen. Only chance is guided by it,
-/// nothing is concluded from it.
+/// The state that clients have observed, used to generate relevant requests: existing or recently compacted revisions,
+/// leases that may be live, and the last seen key-values. It only guides random choices; no check depends on it.
 final class ObservedState {
     /// How far back, or ahead, revisions are asked for.
     private static final int NEAR = 30;

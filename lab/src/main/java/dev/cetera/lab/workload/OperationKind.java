@@ -19,7 +19,7 @@ import dev.cetera.api.etcdserverpb.SnapshotRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 
-/// What clients do.
+/// The kinds of client operation.
 public enum OperationKind {
     PUT,
     DELETE,

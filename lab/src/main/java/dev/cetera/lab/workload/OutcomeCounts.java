@@ -6,11 +6,11 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeSet;
 
-/// How many calls of each kind had which outcome, and what watches were told. Immutable. Its text is a table.
+/// Counts call outcomes by operation kind, and watch deliveries. Its string form is a table. Immutable.
 ///
-/// @param watches of clients
-/// @param legs    streams of those watches
-/// @param events  on all of them
+/// @param watches the number of client watches
+/// @param legs the number of streams that those watches used
+/// @param events the number of events on all streams
 public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs, long events) {
     /// That nothing was done.
     public static final OutcomeCounts NONE = new OutcomeCounts(new EnumMap<>(OperationKind.class), 0, 0, 0);

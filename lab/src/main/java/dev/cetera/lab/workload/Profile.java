@@ -5,24 +5,24 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Random;
 
-/// What a workload does, and how much of it. Immutable.
+/// The operation mix and size of a workload. Immutable.
 ///
-/// @param clients       that make one call after another, at least 1
-/// @param watchers      watches of clients; if there are any, one more is of everything that ever happens
-/// @param watchStreams  on which the watches are, some on each
-/// @param keys          that all clients share
-/// @param counters      keys that are only ever counted up, by compare-and-swap
-/// @param leases        how many of the leases that it knows of a client chooses from
-/// @param pause         between the answer to a call and the next one
-/// @param patience      for the answer to a call
-/// @param largestValue  in bytes; most are far smaller
-/// @param leastTtl      in seconds, of a lease that is granted
-/// @param mostTtl       in seconds
-/// @param shares        of each kind among all that is done, as parts of their sum; 0 for what is absent
-/// @param progress      what the answer to a request for progress on a watch stream is worth
-/// @param pastInTxns    whether transactions that may write read the past, too
-/// @param users         whose rights change all the time, while access control is turned on and off; 0 for
-///                      none, and then nobody is asked who he is
+/// @param clients the number of clients that make sequential calls, at least 1
+/// @param watchers the number of client watches; if positive, one more watch covers all changes
+/// @param watchStreams the number of streams over which the watches are spread
+/// @param keys the number of keys that all clients share
+/// @param counters the number of keys that are only incremented, by compare-and-swap
+/// @param leases the number of known leases that a client chooses from
+/// @param pause the delay between a response and the next call
+/// @param patience the timeout of a call
+/// @param largestValue the maximum value size in bytes; most values are far smaller
+/// @param leastTtl the minimum TTL of a granted lease, in seconds
+/// @param mostTtl the maximum TTL, in seconds
+/// @param shares the relative weight of each operation kind; an absent kind has weight 0
+/// @param progress the guarantee that the response to a watch progress request gives
+/// @param pastInTxns whether transactions that may write also read past revisions
+/// @param users the number of users whose permissions keep changing while authentication is toggled; 0 to run without
+///     authentication
 public record Profile(
         int clients,
         int watchers,

@@ -14,7 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the history, as it happens.
+/// Records the history as the workload runs.
 final class Recorder {
     /// A call that was made.
     static final class Entry {
@@ -59,7 +59,7 @@ final class Recorder {
         }
     }
 
-    /// A stream of a watch.
+    /// One stream of a watch.
     static final class StreamEntry {
         private final String member;
         private final WatchCreateRequest request;

@@ -15,7 +15,7 @@ import dev.cetera.api.etcdserverpb.RangeRequest.SortOrder;
 import dev.cetera.api.etcdserverpb.RangeRequest.SortTarget;
 import java.util.Random;
 
-/// Requests by chance, all of them well formed: a member that calls one malformed is wrong.
+/// Generates random requests. All are well formed, so a member must not reject one as malformed.
 final class RequestGenerator {
     private static final SortOrder[] ORDERS = {SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND};
     private static final SortTarget[] TARGETS = {

@@ -12,8 +12,9 @@ import dev.cetera.lab.history.Outcome;
 import io.grpc.MethodDescriptor;
 import java.util.function.Consumer;
 
-/// A user whose rights change: asks for keys that it may or may not have, and now and then for what is root's,
-/// with a token, an old one, or none. It gets its tokens by the right password, and tries others. Confined.
+/// A user whose permissions change. It requests keys that it may or may not access, and occasionally root-only
+/// operations, with a current token, a stale one or none. It obtains tokens with the correct password and also tries
+/// wrong ones. Confined to the workload's scheduler.
 final class RestrictedUser {
     private final WorkloadContext context;
     private final Workload.Plan plan;

@@ -13,8 +13,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.stream.Stream;
 
-/// Root's token, which goes with the calls of all who have nothing to do with users: they are to go on with
-/// their work while access control comes and goes. Confined.
+/// The root token, sent by all clients that do not test authentication so that they keep working while it is toggled.
+/// Confined to the workload's scheduler.
 final class RootToken implements ClientInterceptor {
     static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -1,7 +1,7 @@
 package dev.cetera.lab.workload;
 
-/// Time and order for clients. Everything of a workload happens here, one after the other: what [#in] runs,
-/// and the callbacks of all calls through its [Endpoints].
+/// The clock and executor of a workload. It runs everything sequentially: the tasks passed to [#in], and the callbacks
+/// of all calls made through the workload's [Endpoints].
 public interface Scheduler {
     /// Nanoseconds since some moment; never falls.
     long now();

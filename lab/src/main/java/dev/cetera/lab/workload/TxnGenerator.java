@@ -16,9 +16,9 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/// Transactions by chance: several compares, reads, puts and deletes, and transactions in them. A key that a
-/// branch puts is neither put again nor deleted in that branch, which etcd would refuse; now and then there is one
-/// that has to be refused.
+/// Generates random transactions with several comparisons, ranges, puts, deletes and nested transactions. A branch that
+/// puts a key does not put it again or delete it, which etcd would reject, except in an occasional transaction that is
+/// meant to be rejected.
 final class TxnGenerator {
     /// Transactions inside of transactions inside of transactions.
     private static final int DEPTH = 2;

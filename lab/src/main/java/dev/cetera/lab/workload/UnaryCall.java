@@ -11,7 +11,7 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One call with one request: until it is answered, fails, or is given up.
+/// One unary call, tracked until it gets a response, fails or is abandoned.
 final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.Listener<A> {
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);

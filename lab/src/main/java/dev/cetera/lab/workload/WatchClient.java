@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A client with several watches, all on one stream at a time. It ends watches and begins others, asks how far
-/// they are, reads slowly for a while, and goes to another member - when it likes, and when its stream breaks.
+/// A client with several watches, all on one stream at a time. It cancels and creates watches, requests progress, reads
+/// slowly for a while, and switches members, both at random and when its stream fails.
 final class WatchClient {
     private static final DurationRange BETWEEN_WHIMS = DurationRange.ofMillis(50, 3_000);
     private static final DurationRange LAG = DurationRange.ofMillis(20, 1_000);
@@ -40,7 +40,7 @@ final class WatchClient {
     private @Nullable Stream stream;
     private boolean slow;
 
-    /// What a line is for.
+    /// The purpose of a watch client.
     enum Mode {
         /// Watches of all sorts.
         VARIED,

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A watch of a client, over all of its streams: what it has been told of, and where it goes on from there.
+/// The state of a client watch across all its streams: what it has received and where it resumes.
 final class WatchState {
     private final Recorder recorder;
     private final Recorder.WatchEntry entry;

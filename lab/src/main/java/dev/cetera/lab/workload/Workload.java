@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// All clients together. Confined to its [Scheduler].
+/// All clients of a run. Confined to its [Scheduler].
 public final class Workload {
     private final Plan plan;
     private final WorkloadContext context;

@@ -3,9 +3,9 @@ package dev.cetera.lab.workload;
 import java.util.Random;
 import java.util.function.Supplier;
 
-/// What all clients of a workload share.
+/// The state shared by all clients of a workload.
 ///
-/// @param now what they do at present
+/// @param now what the clients are currently doing
 record WorkloadContext(
         Scheduler stage, Endpoints doors, Supplier<Profile> now, Random random, ObservedState lore, Recorder recorder) {
     /// Nobody asks again at once where it was just turned away.

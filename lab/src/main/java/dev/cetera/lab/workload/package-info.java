@@ -1,12 +1,11 @@
-/// Clients without a plan, whose every call and answer becomes a [dev.cetera.lab.history.History].
+/// Randomized clients whose calls and responses are recorded in a [dev.cetera.lab.history.History].
 ///
-/// A [dev.cetera.lab.workload.Workload] is all of them. It asks members through [dev.cetera.lab.workload.Endpoints]
-/// that it is given, in time and order of the [dev.cetera.lab.workload.Scheduler] that it is given, by chance out of
-/// the random numbers that it is given, and by nothing else: the same clients run in the simulator, where the same seed
-/// makes the same history, and against real processes. A [dev.cetera.lab.workload.Profile] says how many they are and
-/// what they do how often.
+/// A [dev.cetera.lab.workload.Workload] comprises all clients. It depends only on the
+/// [dev.cetera.lab.workload.Endpoints], the [dev.cetera.lab.workload.Scheduler] and the random source that it is given.
+/// The same clients therefore run against real processes and in the simulator, where a seed always yields the same
+/// history. A [dev.cetera.lab.workload.Profile] sets the number of clients and the operation mix.
 ///
-/// Confined: everything of a workload happens in one thread, or at least one after the other.
+/// Confined to the scheduler: a workload runs on one thread, or at least sequentially.
 @NullMarked
 package dev.cetera.lab.workload;
 

@@ -12,8 +12,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The slow twin of [LinearizabilitySearch]: tries every order of a handful of operations, with any of unknown outcome
-/// left out, and a lease's end at any place. It takes nothing from headers but that the answers must be right.
+/// A brute-force reference for [LinearizabilitySearch]. It tries every order of a few operations, omitting any with
+/// unknown outcome and placing a lease expiry at any position. It uses headers only to check that responses are
+/// correct.
 final class BruteForceSearch {
     private record Tried(long state, int done) {}
 

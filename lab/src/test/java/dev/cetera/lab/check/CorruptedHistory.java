@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// A right history with something wrong put in.
+/// A valid history with an injected error.
 final class CorruptedHistory {
     private CorruptedHistory() {}
 

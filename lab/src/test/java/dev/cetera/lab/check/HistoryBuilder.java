@@ -24,8 +24,8 @@ import dev.cetera.mvcc.Outcome.Refused;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A short history written by hand: one operation after the other, each a millisecond long, answered as the
-/// model does it. What is wrong is put in afterwards.
+/// Builds a short history for a test: sequential operations of one millisecond each, with responses from the model.
+/// Errors are injected afterwards.
 final class HistoryBuilder {
     static final long STEP = RandomHistory.MILLISECOND;
 

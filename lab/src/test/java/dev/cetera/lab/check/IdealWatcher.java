@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/// A watch that is told of all that it should be, one look at the state after the other.
+/// A watch that receives exactly the events it should, by polling the state.
 final class IdealWatcher {
     private final int number;
     private final Random random;

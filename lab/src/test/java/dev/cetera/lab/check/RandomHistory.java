@@ -34,8 +34,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 
-/// A right history, made up from one seed: clients call, the model answers at some moment in between, some
-/// answers are lost, leases end when their time is over, and watches are told of it all.
+/// Generates a valid history from a seed. Clients make calls, the model executes each at some point before it returns,
+/// some responses are lost, leases expire on time, and watches receive all events.
 final class RandomHistory {
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000 * MILLISECOND;

@@ -1,5 +1,5 @@
-/// Every checker against right histories, which [dev.cetera.lab.check.RandomHistory] makes up, and against the
-/// same with a wrong put in.
+/// Tests every checker against valid histories from [dev.cetera.lab.check.RandomHistory], and against the same
+/// histories with injected errors.
 @NullMarked
 package dev.cetera.lab.check;
 

@@ -18,9 +18,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// A way to one port by which requests can come late. The connections that there are stand still when it is
-/// said, as those to a frozen member do; what was asked over them is handed on when it is said, without what
-/// its client has taken back since. Later connections aren't held up.
+/// A proxy for one port that can delay requests. On command it stalls the existing connections, as a suspended member
+/// would. On a second command it forwards their buffered requests, but not the cancellations that clients sent since.
+/// Later connections are not stalled.
 final class StallingProxy implements AutoCloseable {
     private static final int PREFACE = 24;
     private static final int HEAD = 9;

@@ -1,4 +1,4 @@
-/// Our own client on real members, ours and etcd's.
+/// Tests of the Cetera client against real Cetera and etcd members.
 @NullMarked
 package dev.cetera.lab.client;
 

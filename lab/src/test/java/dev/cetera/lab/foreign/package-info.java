@@ -1,13 +1,12 @@
-/// A running server, tried by programs that know nothing of it: jetcd, etcdctl, and a real etcd that takes
-/// over its files.
+/// Interoperability tests of a running server with third-party programs: jetcd, etcdctl, and a real etcd that opens its
+/// files.
 ///
-/// Alone or as one member among real etcds: mixed clusters, by TLS too, upgrades, hand-overs, hostile peers.
-/// The etcd of the path is Debian's 3.4; folders with more of them, each with an `etcd`, can be named in the
-/// variable `CETERA_ETCD_BINARIES`, separated by colons. A 3.2 or 3.3 among them is upgraded to ours under
+/// The server runs alone or among etcd members. The tests cover mixed clusters with and without TLS, upgrades,
+/// handovers and misbehaving peers. The `etcd` on the `PATH` is Debian's 3.4. `CETERA_ETCD_BINARIES` may list more
+/// directories, separated by colons, each containing an `etcd`. A 3.2 or 3.3 among them is upgraded to Cetera under
 /// load.
 ///
-/// The server is `bin/cetera`; `-Dcetera.server=etcd` puts a real etcd in its place, to try the tests
-/// themselves.
+/// The server is `bin/cetera`; `-Dcetera.server=etcd` substitutes a real etcd, to validate the tests themselves.
 @NullMarked
 package dev.cetera.lab.foreign;
 

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Readers with bugs that were put there.
+/// Runs the fuzzer against parsers with planted bugs.
 final class FuzzLoopTest {
     private static final List<byte[]> SEEDS = List.of("abcdefghijklmnop".getBytes(UTF_8));
 

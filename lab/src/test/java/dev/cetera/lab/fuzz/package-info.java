@@ -1,5 +1,5 @@
-/// The fixed corpus, a short stretch of mutations of every target, and whether the fuzzer itself finds what is
-/// there.
+/// Runs the fixed corpus and a short series of mutations for every target, and tests that the fuzzer finds planted
+/// bugs.
 @NullMarked
 package dev.cetera.lab.fuzz;
 

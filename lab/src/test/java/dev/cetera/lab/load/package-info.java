@@ -1,5 +1,4 @@
-/// Tests of the load generator: its parts by themselves. Loads on real servers are what `bin/lab bench` is
-/// for.
+/// Unit tests of the load generator. Use `bin/lab bench` to run loads against real servers.
 @NullMarked
 package dev.cetera.lab.load;
 

@@ -1,4 +1,4 @@
-/// Tests of what runs the benches, and that the benches run.
+/// Tests of the microbenchmark runner, and that the benchmarks run.
 @NullMarked
 package dev.cetera.lab.micro;
 

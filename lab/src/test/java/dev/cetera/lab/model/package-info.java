@@ -1,4 +1,4 @@
-/// The model against what etcd's documents say.
+/// Tests the model against etcd's documented behavior.
 @NullMarked
 package dev.cetera.lab.model;
 

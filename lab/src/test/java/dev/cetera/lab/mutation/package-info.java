@@ -1,4 +1,4 @@
-/// Whether what is broken on purpose is noticed, and whether breaking it works.
+/// Tests that mutations apply and that the simulator detects them.
 @NullMarked
 package dev.cetera.lab.mutation;
 

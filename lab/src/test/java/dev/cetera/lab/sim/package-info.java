@@ -1,4 +1,4 @@
-/// Whether the simulated member keeps its promises, and whether the simulation would notice if it did not.
+/// Tests that simulated members keep their guarantees, and that the simulation detects violations.
 @NullMarked
 package dev.cetera.lab.sim;
 

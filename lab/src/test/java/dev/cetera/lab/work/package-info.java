@@ -1,4 +1,4 @@
-/// Tests of clients without a plan, against members that are a few maps.
+/// Tests of the randomized clients against in-memory fake members.
 @NullMarked
 package dev.cetera.lab.work;
 

@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// A thread, and real time. Channels to real members must run their callbacks by [#executor]. Shared.
+/// A single-threaded, real-time scheduler. Channels to real members must run their callbacks on [#executor].
+/// Thread-safe.
 public final class ExecutorScheduler implements Scheduler, AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("workload").daemon(true).factory());

@@ -4,7 +4,7 @@ import dev.cetera.lab.history.History;
 import java.util.List;
 import java.util.Random;
 
-/// Two members with one store, and a workload that asks them.
+/// Two fake members that share one store, and a workload that calls them.
 final class FakeCluster {
     final FakeScheduler stage = new FakeScheduler();
     final FakeStore store = new FakeStore();

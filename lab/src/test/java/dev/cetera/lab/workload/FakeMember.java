@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A member, and the way to it. It answers after a while, from a [FakeStore].
+/// A fake member and its channel. It responds from a [FakeStore] after a delay.
 final class FakeMember extends Channel {
     private static final long ON_THE_WAY = FakeScheduler.MILLISECOND;
     private static final long WATCH_ROUND = 5 * FakeScheduler.MILLISECOND;

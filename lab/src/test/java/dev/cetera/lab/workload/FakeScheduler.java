@@ -3,7 +3,7 @@ package dev.cetera.lab.workload;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/// Time that passes when a test says so.
+/// A scheduler whose time the test advances.
 final class FakeScheduler implements Scheduler {
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000_000_000;

@@ -49,8 +49,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// What all fake members hold: a few maps, honest, and no more exact than these tests need. Leases never end
-/// by themselves.
+/// The store shared by all fake members: a few maps, correct but only as detailed as these tests need. Leases never
+/// expire.
 final class FakeStore {
     private final List<Event> events = new ArrayList<>();
     private final NavigableMap<ByteString, KeyValue> current =

@@ -22,8 +22,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Real members find nothing malformed in what clients without a plan ask for, but for some transactions, answer
-/// all of it, and keep their promises: ours, and the etcd that clients know them from.
+/// Runs the randomized workload against real Cetera and etcd members. They must accept all requests as well formed
+/// (except the deliberately invalid transactions), respond to all of them, and keep their guarantees.
 class WorkloadForeignTest {
     private static final Duration LENGTH = Duration.ofSeconds(5);
 
