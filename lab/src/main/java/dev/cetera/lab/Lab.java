@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 /// `bin/lab`: experiments with running servers.
 @Command(
         name = "lab",
-        description = "Experiments with running servers.",
+        description = "Runs simulations, fault injection, fuzzing and benchmarks for Cetera.",
         mixinStandardHelpOptions = true,
         version = "Cetera lab 0.1.0",
         subcommands = {

@@ -23,41 +23,39 @@ import picocli.CommandLine.Spec;
 /// `bin/lab campaign`.
 @Command(
         name = "campaign",
-        description = "Clusters of real processes, used without pause while processes, network, disks and clocks fail;"
-                + " then checks that every promise was kept. Exits with 1 when one was not.",
+        description = "Runs clusters of real processes under continuous load while injecting process, network, disk"
+                + " and clock faults, then checks all guarantees. Exits with 1 on a violation.",
         mixinStandardHelpOptions = true)
 public final class CampaignCommand implements Callable<Integer> {
-    @Option(names = "--minutes", description = "How long (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--minutes", description = "Total duration in minutes (default: ${DEFAULT-VALUE}).")
     private double minutes = 5;
 
-    @Option(
-            names = "--seed",
-            description = "Of the first round, which the following ones count up from (default: a random one).")
+    @Option(names = "--seed", description = "Seed of the first round; later rounds increment it (default: random).")
     private @Nullable Long seed;
 
-    @Option(names = "--members", description = "Size of the clusters, 1 to 9 (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--members", description = "Members per cluster, 1 to 9 (default: ${DEFAULT-VALUE}).")
     private int members = 3;
 
     @Option(
             names = "--server",
-            description = "cetera, etcd, or the path of a program that takes etcd's flags (default: ${DEFAULT-VALUE}).")
+            description = "Server to run: cetera, etcd, or the path of a program that accepts etcd's flags (default:"
+                    + " ${DEFAULT-VALUE}).")
     private String server = "cetera";
 
-    @Option(
-            names = "--round",
-            description = "For how many seconds each cluster is in trouble (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--round", description = "Seconds of fault injection per cluster (default: ${DEFAULT-VALUE}).")
     private int round = 40;
 
-    @Option(names = "--election-timeout", description = "Of the members, in ms (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--election-timeout", description = "Election timeout in milliseconds (default: ${DEFAULT-VALUE}).")
     private long electionTimeout = 1000;
 
     @Option(
             names = "--without",
             split = ",",
-            description = "Faults to leave out: ${COMPLETION-CANDIDATES} (default: none that can be done here).")
+            description = "Faults to disable: ${COMPLETION-CANDIDATES} (default: only those this machine does not"
+                    + " support).")
     private Set<Settings.Capability> without = EnumSet.noneOf(Settings.Capability.class);
 
-    @Option(names = "--keep", description = "Keep the files of rounds in which all promises were kept, too.")
+    @Option(names = "--keep", description = "Also keep the files of rounds that passed.")
     private boolean keep;
 
     @Spec

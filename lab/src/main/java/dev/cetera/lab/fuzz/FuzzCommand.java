@@ -24,32 +24,32 @@ import picocli.CommandLine.Spec;
 /// `bin/lab fuzz`.
 @Command(
         name = "fuzz",
-        description = "Feeds everything that reads bytes from outside with bytes that nobody should send, guided by the"
-                + " code that they reach, and keeps the inputs that show bugs.",
+        description = "Runs a coverage-guided fuzzer against every parser of external input and saves the inputs"
+                + " that expose bugs.",
         mixinStandardHelpOptions = true)
 public final class FuzzCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Option(names = "--target", description = "The only reader to fuzz (default: one after the other of all).")
+    @Option(names = "--target", description = "Fuzz only this target (default: all, in sequence).")
     private @Nullable String target;
 
-    @Option(names = "--minutes", description = "How long in all, shared by the targets (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--minutes", description = "Total minutes, divided among the targets (default: ${DEFAULT-VALUE}).")
     private double minutes = 10;
 
-    @Option(names = "--seed", description = "Of the random numbers (default: a random one).")
+    @Option(names = "--seed", description = "Random seed (default: random).")
     private @Nullable Long seed;
 
-    @Option(names = "--evidence", description = "Where inputs that show bugs are kept (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--evidence", description = "Directory for failing inputs (default: ${DEFAULT-VALUE}).")
     private Path evidence = Path.of("fuzz-evidence");
 
-    @Option(names = "--corpus", description = "A folder with one folder of further inputs to begin with per target.")
+    @Option(names = "--corpus", description = "Directory with one subdirectory of additional seed inputs per target.")
     private @Nullable Path corpus;
 
-    @Option(names = "--replay", description = "Reads this file by --target once, and says what came of it.")
+    @Option(names = "--replay", description = "Run --target once on this file and print the result.")
     private @Nullable Path replay;
 
-    @Option(names = "--list", description = "Names the targets.")
+    @Option(names = "--list", description = "List the targets.")
     private boolean list;
 
     @Override

@@ -31,13 +31,11 @@ import picocli.CommandLine.Spec;
         name = "bench",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = {
-            "Puts load on a server: throughput, latency, processor time for each operation, memory.",
-            "Without --endpoints it starts bin/cetera on a fresh data directory; with --against also the other",
-            "server, one after the other, with the same load. Keys are written into the server that is tried.",
-            "Each row is told when it is measured (and written to --csv), the table in the end."
-        },
-        footerHeading = "%nWorkloads (if none is named: all, and put@1, put@100, put@16000):%n",
+        description = "Measures a server's throughput, latency, CPU time per operation and memory under load."
+                + " Without --endpoints, starts bin/cetera on a fresh data directory; with --against, also runs"
+                + " the same load on a second server, in turn. Writes keys to the server under test. Prints each"
+                + " row as it is measured (and writes it to --csv), then the full table.",
+        footerHeading = "%nWorkloads (default: all, plus put@1, put@100, put@16000):%n",
         modelTransformer = Bench.WorkloadList.class,
         mixinStandardHelpOptions = true,
         version = "Cetera lab 0.1.0")
@@ -50,13 +48,17 @@ public final class Bench implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "WORKLOAD",
-            description = "What to measure; see below. put@16000 is a put with that many clients.")
+            description = "Workloads to run; see below. put@16000 runs put with 16000 clients.")
     private List<String> workloads = new ArrayList<>();
 
-    @Option(names = "--endpoints", split = ",", paramLabel = "URL", description = "Servers that run already.")
+    @Option(
+            names = "--endpoints",
+            split = ",",
+            paramLabel = "URL",
+            description = "Endpoints of servers that are already running.")
     private List<String> endpoints = new ArrayList<>();
 
-    @Option(names = "--pid", description = "Process of the server behind --endpoints, for its CPU and memory.")
+    @Option(names = "--pid", description = "Process ID of the server at --endpoints, to measure its CPU and memory.")
     private @Nullable Long pid;
 
     @Mixin
@@ -64,63 +66,70 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--rounds",
-            description = "Rounds, each on fresh data; the servers take turns in beginning (${DEFAULT-VALUE}).")
+            description = "Number of rounds, each on fresh data; the servers alternate going first (default:"
+                    + " ${DEFAULT-VALUE}).")
     private int rounds = 1;
 
-    @Option(names = "--clients", description = "Clients, one request in flight each (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--clients",
+            description = "Number of clients, each with one request in flight (default: ${DEFAULT-VALUE}).")
     private int clients = 1000;
 
     @Option(
             names = {"--connections", "--conns"},
-            description = "Connections that they share (${DEFAULT-VALUE}).")
+            description = "Number of connections shared by the clients (default: ${DEFAULT-VALUE}).")
     private int connections = 100;
 
-    @Option(names = "--total", description = "Requests a workload, instead of a time; without warm-up.")
+    @Option(names = "--total", description = "Requests per workload, instead of a duration; skips the warm-up.")
     private long total;
 
-    @Option(names = "--duration", paramLabel = "SECONDS", description = "Measured time a workload (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--duration",
+            paramLabel = "SECONDS",
+            description = "Measurement time per workload (default: ${DEFAULT-VALUE}).")
     private double duration = 4;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
-            description =
-                    "Time under load before a server's first, in which a JVM compiles what it runs; a third of it before the"
-                            + " others (${DEFAULT-VALUE}).")
+            description = "Warm-up before a server's first workload, for JIT compilation; later workloads get a third"
+                    + " of it (default: ${DEFAULT-VALUE}).")
     private double warmUp = 9;
 
     @Option(
             names = "--rate",
-            description =
-                    "Requests a second in all, latency counted from when each was due (0: as fast as answers come).")
+            description = "Total requests per second, with latency measured from each request's scheduled time (0:"
+                    + " unlimited).")
     private long rate;
 
     @Option(
             names = "--members",
-            description = "Of the cluster that is started, all on this machine (${DEFAULT-VALUE}).")
+            description = "Members in the started cluster, all on this machine (default: ${DEFAULT-VALUE}).")
     private int members = 1;
 
     @Mixin
     private DatasetOptions datasetOptions = new DatasetOptions(100_000);
 
-    @Option(names = "--list-keys", description = "Keys in one answer of list-* (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--list-keys",
+            description = "Keys per response in the list-* workloads (default: ${DEFAULT-VALUE}).")
     private int listKeys = 1000;
 
-    @Option(names = "--watchers", description = "Watchers of watch-* (${DEFAULT-VALUE}).")
+    @Option(names = "--watchers", description = "Watchers in the watch-* workloads (default: ${DEFAULT-VALUE}).")
     private int watchers = 10_000;
 
     @Option(
             names = "--history",
-            description = "Revisions that the watchers of watch-catchup are behind (${DEFAULT-VALUE}).")
+            description = "Revisions by which the watchers of watch-catchup start behind (default: ${DEFAULT-VALUE}).")
     private int history = 500_000;
 
-    @Option(names = "--seed", description = "Of the order in which keys are drawn (${DEFAULT-VALUE}).")
+    @Option(names = "--seed", description = "Random seed for key selection (default: ${DEFAULT-VALUE}).")
     private long seed = 1;
 
-    @Option(names = "--csv", paramLabel = "FILE", description = "Write the results there as CSV, too.")
+    @Option(names = "--csv", paramLabel = "FILE", description = "Also write the results to this CSV file.")
     private @Nullable Path csv;
 
-    @Option(names = "--plot", paramLabel = "FILE.svg", description = "Draw the results there, too.")
+    @Option(names = "--plot", paramLabel = "FILE.svg", description = "Also plot the results to this file.")
     private @Nullable Path plot;
 
     private final Progress progress = Progress.onStandardError();

@@ -4,13 +4,13 @@ import picocli.CommandLine.Option;
 
 /// The options that define the data set.
 final class DatasetOptions {
-    @Option(names = "--keys", description = "Size of the key space (${DEFAULT-VALUE}).")
+    @Option(names = "--keys", description = "Number of keys (default: ${DEFAULT-VALUE}).")
     private int keys;
 
-    @Option(names = "--key-size", description = "Bytes (${DEFAULT-VALUE}).")
+    @Option(names = "--key-size", description = "Key size in bytes (default: ${DEFAULT-VALUE}).")
     private int keySize = 8;
 
-    @Option(names = "--val-size", description = "Bytes (${DEFAULT-VALUE}).")
+    @Option(names = "--val-size", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
     private int valueSize = 256;
 
     /// @param keys if nothing else is said

@@ -25,8 +25,8 @@ import picocli.CommandLine.Spec;
         name = "footprint",
         sortOptions = false,
         usageHelpWidth = 110,
-        description =
-                "Measures what one member takes: time to serving, memory, disk; empty, full, watched, overwritten.",
+        description = "Measures one member's startup time, memory and disk use: empty, loaded, with watchers and"
+                + " after overwrites.",
         mixinStandardHelpOptions = true)
 public final class Footprint implements Callable<Integer> {
     /// Its place in the line of a block device's counts.
@@ -44,25 +44,28 @@ public final class Footprint implements Callable<Integer> {
     @Mixin
     private DatasetOptions datasetOptions = new DatasetOptions(1_000_000);
 
-    @Option(names = "--overwrites", description = "Puts on top, ten times compacted in between (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--overwrites",
+            description = "Number of overwriting puts, with ten compactions in between (default: ${DEFAULT-VALUE}).")
     private int overwrites = 1_000_000;
 
-    @Option(names = "--watchers", description = "One key each (${DEFAULT-VALUE}).")
+    @Option(names = "--watchers", description = "Number of watchers, one key each (default: ${DEFAULT-VALUE}).")
     private int watchers = 10_000;
 
-    @Option(names = "--sockets", description = "Connections that say nothing (${DEFAULT-VALUE}).")
+    @Option(names = "--sockets", description = "Number of idle connections (default: ${DEFAULT-VALUE}).")
     private int sockets = 10_000;
 
     @Option(
             names = "--log-entries",
-            description = "Puts just before it is killed: as many as come between two snapshots (${DEFAULT-VALUE}).")
+            description = "Puts just before the member is killed, as many as occur between two snapshots (default:"
+                    + " ${DEFAULT-VALUE}).")
     private int logEntries = 100_000;
 
     @Option(
             names = "--settle",
             paramLabel = "SECONDS",
-            description =
-                    "Before memory is looked at, for the collector and the write-back of pages (${DEFAULT-VALUE}).")
+            description = "Delay before measuring memory, for garbage collection and page write-back (default:"
+                    + " ${DEFAULT-VALUE}).")
     private double settle = 5;
 
     private final Progress progress = Progress.onStandardError();

@@ -15,16 +15,16 @@ import picocli.CommandLine.Option;
 /// `bin/lab idle`: what a cluster costs while nobody uses it, and how soon it serves.
 @Command(
         name = "idle",
-        description = "Measures a cluster that nobody uses: time to serving, memory, processor.",
+        description = "Measures an idle cluster's startup time, memory and CPU use.",
         mixinStandardHelpOptions = true)
 public final class Idle implements Callable<Integer> {
     @Mixin
     private ServerOptions serverOptions = new ServerOptions();
 
-    @Option(names = "--members", description = "Of each cluster (${DEFAULT-VALUE}).")
+    @Option(names = "--members", description = "Members per cluster (default: ${DEFAULT-VALUE}).")
     private int members = 3;
 
-    @Option(names = "--seconds", description = "To measure (${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", description = "Measurement time in seconds (default: ${DEFAULT-VALUE}).")
     private int seconds = 30;
 
     @Override

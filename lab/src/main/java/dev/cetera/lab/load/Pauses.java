@@ -43,11 +43,10 @@ import picocli.CommandLine.Spec;
         name = "pauses",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = {
-            "Asks a little, at a steady rate, of a server that is busy with something big: a watcher far behind,",
-            "a snapshot, a defragmentation, a compaction and the shrinking after it, full lists; with --crowds also",
-            "very many clients, and hostile ones. Latency counts from when a request was due: no stall is missed."
-        },
+        description = "Measures the latency of a light, steady load during expensive server operations: watch"
+                + " catch-up, snapshot, defragmentation, compaction with the shrinking that follows, and full"
+                + " lists. --crowds adds floods of clients, including misbehaving ones. Latency is measured from"
+                + " each request's scheduled time, so no stall is missed.",
         mixinStandardHelpOptions = true)
 public final class Pauses implements Callable<Integer> {
     /// How often a put and a get each are due.
@@ -70,42 +69,51 @@ public final class Pauses implements Callable<Integer> {
 
     @Option(
             names = "--history",
-            description = "Revisions that are read by a watcher, and then compacted (${DEFAULT-VALUE}).")
+            description = "Revisions that a watcher reads and that are then compacted (default: ${DEFAULT-VALUE}).")
     private int history = 500_000;
 
-    @Option(names = "--lists", description = "Full lists that are asked for at once (${DEFAULT-VALUE}).")
+    @Option(names = "--lists", description = "Number of concurrent full lists (default: ${DEFAULT-VALUE}).")
     private int lists = 20;
 
     @Option(
             names = "--least",
             paramLabel = "SECONDS",
-            description = "Each is measured at least that long (${DEFAULT-VALUE}).")
+            description = "Minimum measurement time per scenario (default: ${DEFAULT-VALUE}).")
     private double least = 5;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
-            description = "Under the small load before the first (${DEFAULT-VALUE}).")
+            description = "Warm-up under the light load before the first scenario (default: ${DEFAULT-VALUE}).")
     private double warmUp = 15;
 
     @Option(
             names = "--follower",
-            description = "Instead, asks the leader of three members while one catches up that has missed the history.")
+            description = "Instead, measure the leader of three members while a follower that missed the history"
+                    + " catches up.")
     private boolean follower;
 
-    @Option(names = "--crowds", description = "Also measures while the following four come, one after the other.")
+    @Option(
+            names = "--crowds",
+            description = "Also measure during the floods set by the next four options, in sequence.")
     private boolean crowded;
 
-    @Option(names = "--clients", description = "Each puts as fast as answers come (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--clients",
+            description = "Number of clients that put as fast as possible (default: ${DEFAULT-VALUE}).")
     private int clients = 16_000;
 
-    @Option(names = "--watchers", description = "One key each, all on one stream (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--watchers",
+            description = "Number of watchers, one key each, all on one stream (default: ${DEFAULT-VALUE}).")
     private int watchers = 10_000;
 
-    @Option(names = "--sockets", description = "Connections that say nothing (${DEFAULT-VALUE}).")
+    @Option(names = "--sockets", description = "Number of idle connections (default: ${DEFAULT-VALUE}).")
     private int sockets = 20_000;
 
-    @Option(names = "--slow", description = "Clients that ask by one byte a second (${DEFAULT-VALUE}).")
+    @Option(
+            names = "--slow",
+            description = "Number of clients that send one byte per second (default: ${DEFAULT-VALUE}).")
     private int slow = 500;
 
     private final Progress progress = Progress.onStandardError();

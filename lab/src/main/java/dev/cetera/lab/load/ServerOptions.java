@@ -25,20 +25,20 @@ final class ServerOptions {
     @Option(
             names = "--server",
             paramLabel = "PROGRAM",
-            description =
-                    "Server to start: cetera, etcd, or the path of one that takes etcd's flags (${DEFAULT-VALUE}).")
+            description = "Server to start: cetera, etcd, or the path of a program that accepts etcd's flags (default:"
+                    + " ${DEFAULT-VALUE}).")
     private String server = "cetera";
 
     @Option(
             names = "--against",
             paramLabel = "PROGRAM",
-            description = "A second server, for comparison: --against etcd.")
+            description = "A second server to compare with, for example: --against etcd.")
     private @Nullable String against;
 
     @Option(
             names = "--dir",
-            description =
-                    "Where data directories are made (the system's temporary folder). Its disk is part of what is measured.")
+            description = "Parent of the data directories (default: the system's temporary directory). Its disk affects"
+                    + " the results.")
     private Path dir = Path.of(System.getProperty("java.io.tmpdir"));
 
     private final Function<String, Program> named;

@@ -14,17 +14,18 @@ import java.util.function.Function;
 /// What clients ask of a server, each kind measured by itself.
 enum Workload {
     PUT("put", "put of a random key"),
-    RANGE_SERIALIZABLE("range-serializable", "get of one random key, from the member's own state"),
+    RANGE_SERIALIZABLE("range-serializable", "get of one random key, from the member's local state"),
     RANGE_LINEARIZABLE("range-linearizable", "get of one random key, confirmed by the cluster"),
-    LIST_SERIALIZABLE("list-serializable", "get of --list-keys keys in order, from the member's own state"),
+    LIST_SERIALIZABLE("list-serializable", "get of --list-keys keys in order, from the member's local state"),
     LIST_LINEARIZABLE("list-linearizable", "get of --list-keys keys in order, confirmed by the cluster"),
     TXN("txn", "transaction: compare the key's create revision, then put it"),
     MIXED("mixed", "90 % linearizable gets of one key, 10 % puts"),
     WATCH_FANOUT("watch-fanout", "one key with --watchers watchers; an operation is one event delivered"),
     WATCH_KEYS("watch-keys", "--watchers keys with one watcher each; an operation is one event delivered"),
-    WATCH_CATCH_UP("watch-catchup", "watchers that begin --history revisions ago; an operation is one event delivered"),
-    LEASE_KEEP_ALIVE("lease-keepalive", "keep-alive of one lease a client, each on a stream of its own"),
-    EMPTY("empty", "gRPC's health check: what a call costs that does nothing");
+    WATCH_CATCH_UP(
+            "watch-catchup", "watchers that start --history revisions back; an operation is one event delivered"),
+    LEASE_KEEP_ALIVE("lease-keepalive", "keep-alive of one lease per client, each on its own stream"),
+    EMPTY("empty", "gRPC health check: the cost of a no-op call");
 
     /// Puts in flight to the one key that everybody watches: enough to keep the server busy, few enough that
     /// the time of an event is not the length of a queue.

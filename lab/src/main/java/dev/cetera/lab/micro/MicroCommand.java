@@ -35,36 +35,39 @@ import picocli.CommandLine.Spec;
         name = "micro",
         sortOptions = false,
         usageHelpWidth = 110,
-        description = {
-            "Measures single operations of hot classes by themselves: processor time and memory each takes.",
-            "The benches are the classes *Bench in the tests of raft, storage and state."
-        },
+        description = "Runs microbenchmarks that measure the CPU time and memory of single operations. The"
+                + " benchmarks are the *Bench classes in the tests of raft, storage and state.",
         mixinStandardHelpOptions = true)
 public final class MicroCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Parameters(paramLabel = "REGEX", description = "Benches whose full name it is found in (all).")
+    @Parameters(
+            paramLabel = "REGEX",
+            description = "Run only the benchmarks whose full name contains a match (default: all).")
     private List<String> regexes = new ArrayList<>();
 
-    @Option(names = "--list", description = "Names the benches, and runs none.")
+    @Option(names = "--list", description = "List the benchmarks without running them.")
     private boolean list;
 
     @Option(
             names = "--forks",
-            description = "Fresh JVMs for each bench, one after the other; 0 for this one (${DEFAULT-VALUE}).")
+            description = "Fresh JVMs per benchmark, run in sequence; 0 uses this JVM (default: ${DEFAULT-VALUE}).")
     private int forks = 1;
 
-    @Option(names = "--warm-up", description = "Iterations before it counts (${DEFAULT-VALUE}).")
+    @Option(names = "--warm-up", description = "Warm-up iterations (default: ${DEFAULT-VALUE}).")
     private int warmUp = 3;
 
-    @Option(names = "--iterations", description = "Iterations that count, in each JVM (${DEFAULT-VALUE}).")
+    @Option(names = "--iterations", description = "Measured iterations per JVM (default: ${DEFAULT-VALUE}).")
     private int iterations = 5;
 
-    @Option(names = "--seconds", description = "Length of an iteration (${DEFAULT-VALUE}).", paramLabel = "SECONDS")
+    @Option(
+            names = "--seconds",
+            description = "Seconds per iteration (default: ${DEFAULT-VALUE}).",
+            paramLabel = "SECONDS")
     private double seconds = 1;
 
-    @Option(names = "--log", paramLabel = "FILE", description = "Where all that JMH says goes (nowhere).")
+    @Option(names = "--log", paramLabel = "FILE", description = "File for JMH's output (default: discarded).")
     private @Nullable Path log;
 
     @Override

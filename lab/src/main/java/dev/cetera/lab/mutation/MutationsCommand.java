@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 /// `bin/lab mutations`.
 @Command(
         name = "mutations",
-        description = "Breaks the product on purpose, in one way after the other, and sees whether the simulation"
-                + " notices.",
+        description = "Applies deliberate bugs to the product, one at a time, and checks that the simulation"
+                + " detects each.",
         mixinStandardHelpOptions = true)
 public final class MutationsCommand implements Callable<Integer> {
     private static final int SEEDS_OF_THE_SOUND_ONE = 20;
@@ -25,15 +25,15 @@ public final class MutationsCommand implements Callable<Integer> {
 
     @Option(
             names = "--only",
-            description = "Those of this area (historic, raft, log, bolt, store, lease, auth, watch, node), or whose"
-                    + " name contains this.",
+            description = "Run only the mutations in this area (historic, raft, log, bolt, store, lease, auth, watch,"
+                    + " node) or whose name contains this text.",
             paramLabel = "NAME")
     private @Nullable String only;
 
-    @Option(names = "--seeds", description = "How many to run at most (default: as many as each one may take).")
+    @Option(names = "--seeds", description = "Maximum seeds per mutation (default: each mutation's own limit).")
     private @Nullable Integer seeds;
 
-    @Option(names = "--list", description = "Tells what they are, and runs nothing.")
+    @Option(names = "--list", description = "List the mutations without running them.")
     private boolean list;
 
     @Override

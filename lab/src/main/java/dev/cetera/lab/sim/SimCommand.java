@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 /// `bin/lab sim`.
 @Command(
         name = "sim",
-        description = "Runs clusters on disks, clocks and a network that fail, seed by seed, and checks that every"
-                + " promise is kept.",
+        description =
+                "Simulates clusters with disk, clock and network faults, seed by seed, and checks all" + " guarantees.",
         mixinStandardHelpOptions = true)
 public final class SimCommand implements Callable<Integer> {
     private static final List<Integer> MIX = List.of(1, 3, 5);
@@ -26,19 +26,19 @@ public final class SimCommand implements Callable<Integer> {
     /// More than any time is enough for.
     private static final long ALL_SEEDS = 1L << 40;
 
-    @Option(names = "--seeds", description = "How many seeds to run (default: 1000, or as many as --minutes allow).")
+    @Option(names = "--seeds", description = "Number of seeds to run (default: 1000, or as many as --minutes allows).")
     private @Nullable Long seeds;
 
-    @Option(names = "--minutes", description = "Begin no further seed after so long (default: no limit).")
+    @Option(names = "--minutes", description = "Start no new seed after this many minutes (default: no limit).")
     private @Nullable Double minutes;
 
-    @Option(names = "--seed", description = "The first one (default: a random one).")
+    @Option(names = "--seed", description = "First seed (default: random).")
     private @Nullable Long seed;
 
-    @Option(names = "--members", description = "How many members found the cluster (default: 1, 3 and 5 in turn).")
+    @Option(names = "--members", description = "Initial number of members (default: 1, 3 and 5 in turn).")
     private @Nullable Integer members;
 
-    @Option(names = "--evidence", description = "Where what a failure leaves is put (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--evidence", description = "Directory for failure artifacts (default: ${DEFAULT-VALUE}).")
     private Path evidence = Path.of("sim-evidence");
 
     /// Thousands of members would log thousands of starts.

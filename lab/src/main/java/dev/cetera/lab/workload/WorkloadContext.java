@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 
 /// The state shared by all clients of a workload.
 ///
-/// @param now what the clients are currently doing
+/// @param now supplies the current profile
 record WorkloadContext(
         Scheduler stage, Endpoints doors, Supplier<Profile> now, Random random, ObservedState lore, Recorder recorder) {
     /// Nobody asks again at once where it was just turned away.
