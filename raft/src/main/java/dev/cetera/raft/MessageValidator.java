@@ -33,8 +33,8 @@ final class MessageValidator {
         if (reason == null) {
             return null;
         }
-        String text = "member " + Long.toUnsignedString(self, 16) + " in term " + term + " with a log of ["
-                + log.firstIndex() + ", " + log.lastIndex() + "], committed " + log.committed() + ", was told "
+        String text = "member " + Long.toUnsignedString(self, 16) + " in term " + term + " with log range ["
+                + log.firstIndex() + ", " + log.lastIndex() + "], committed " + log.committed() + ", rejected "
                 + description(message);
         return new StepError(reason, message.from(), text);
     }
@@ -179,18 +179,18 @@ final class MessageValidator {
     private static String description(Message message) {
         String what = switch (message) {
             case Message.Append m ->
-                "to append " + m.entries().size() + " entries after " + m.prevTerm() + "/" + m.prevIndex()
+                "an append of " + m.entries().size() + " entries after " + m.prevTerm() + "/" + m.prevIndex()
                         + ", committed " + m.commit();
-            case Message.Heartbeat m -> "that " + m.commit() + " is committed";
+            case Message.Heartbeat m -> "a heartbeat with commit index " + m.commit();
             case Message.InstallSnapshot m ->
-                "to install a snapshot at " + m.snapshot().meta().term() + "/"
+                "a snapshot at " + m.snapshot().meta().term() + "/"
                         + m.snapshot().meta().index();
-            case Message.VoteRequest m -> "to vote for a log that ends at " + m.lastTerm() + "/" + m.lastIndex();
-            case Message.AppendAccepted m -> "that " + m.index() + " is there";
-            case Message.AppendRejected m -> "that " + m.index() + " doesn't fit, after " + m.hint();
+            case Message.VoteRequest m -> "a vote request with last entry " + m.lastTerm() + "/" + m.lastIndex();
+            case Message.AppendAccepted m -> "an acknowledgement of index " + m.index();
+            case Message.AppendRejected m -> "a rejection of index " + m.index() + " with hint " + m.hint();
             default -> "a " + message.getClass().getSimpleName();
         };
-        return what + ", by " + Long.toUnsignedString(message.from(), 16) + " in term "
-                + Long.toUnsignedString(message.term()) + " for " + Long.toUnsignedString(message.to(), 16);
+        return what + ", sent by " + Long.toUnsignedString(message.from(), 16) + " in term "
+                + Long.toUnsignedString(message.term()) + " to " + Long.toUnsignedString(message.to(), 16);
     }
 }

@@ -86,7 +86,7 @@ final class MembershipApplier {
         try {
             change = step.take();
         } catch (V2FormatException damaged) {
-            throw new IOException("the membership can't be changed as the log asks", damaged);
+            throw new IOException("cannot apply the membership change in the log", damaged);
         }
         if (change != null) {
             change.writes().forEach(this::store);

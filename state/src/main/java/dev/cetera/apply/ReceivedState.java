@@ -78,19 +78,19 @@ public final class ReceivedState {
             legacy.recover(snapshot.data());
             new Members(legacy).load();
         } catch (V2FormatException damaged) {
-            throw new IOException("the legacy tree of the snapshot can't be read: " + damaged.getMessage(), damaged);
+            throw new IOException("cannot read the snapshot's v2 store: " + damaged.getMessage(), damaged);
         }
         try (var file = dev.cetera.schema.Snapshot.of(disk, path)) {
             var findings = file.check();
             if (!findings.isEmpty()) {
                 throw new CorruptionException(
-                        path, -1, findings.size() + " errors in the database, the first: " + findings.getFirst());
+                        path, -1, findings.size() + " errors in the database; first error: " + findings.getFirst());
             }
             checkBuckets(file, path);
             long index = snapshot.meta().index();
             if (Long.compareUnsigned(file.consistentIndex(), index) < 0) {
-                throw new IOException("the database stands at index " + file.consistentIndex()
-                        + ", before that of its snapshot, " + index);
+                throw new IOException("the database's consistent index is " + file.consistentIndex()
+                        + ", below the snapshot index " + index);
             }
         }
     }
@@ -108,7 +108,7 @@ public final class ReceivedState {
         var cursor = file.cursor(Bucket.KEY);
         for (var more = cursor.first(); more; more = cursor.next()) {
             if (!Revision.isKey(cursor.key()) || !KeyValue.of(cursor.value()).isSound()) {
-                throw new CorruptionException(path, -1, "a record of bucket key is not a key-value");
+                throw new CorruptionException(path, -1, "invalid key-value record in bucket key");
             }
         }
         try {
@@ -122,8 +122,7 @@ public final class ReceivedState {
 
     /// What to say of a database with such a record.
     static CorruptionException unreadable(Path path, InvalidProtocolBufferException damaged) {
-        return new CorruptionException(
-                path, -1, "a lease, an alarm, a user or a role can't be read: " + damaged.getMessage());
+        return new CorruptionException(path, -1, "cannot decode a lease, alarm, user or role: " + damaged.getMessage());
     }
 
     private static List<LeaseRow> leases(dev.cetera.schema.Snapshot file) throws IOException {

@@ -276,7 +276,7 @@ public final class StateMachine {
             legacy.recover(snapshot.data());
             members.load();
         } catch (V2FormatException damaged) {
-            throw new IOException("the legacy tree of the snapshot can't be read", damaged);
+            throw new IOException("cannot read the snapshot's v2 store", damaged);
         }
         var version = members.now().version();
         if (version != null) {
@@ -424,7 +424,7 @@ public final class StateMachine {
                         .map(Descriptors.FieldDescriptor::getName)
                         .filter(name -> !name.equals("header"))
                         .collect(Collectors.joining(", "))
-                + ") asks for what this version does not implement");
+                + ") holds a request that this version does not support");
     }
 
     @FunctionalInterface

@@ -256,7 +256,7 @@ final class TxnApplier {
             case Outcome.Done<RangeExecutor.Ranged>(var found) -> response(found);
             case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
                 if (why != Refusal.ANSWER_TOO_LARGE) {
-                    throw new IllegalStateException("a range that was checked is refused: " + why);
+                    throw new IllegalStateException("a range failed after validation: " + why);
                 }
                 yield RangeResponse.getDefaultInstance();
             }
@@ -300,7 +300,7 @@ final class TxnApplier {
 
     private static KeyValue existing(@Nullable KeyValue kv) {
         if (kv == null) {
-            throw new IllegalStateException("a key that was checked is gone");
+            throw new IllegalStateException("a key disappeared after validation");
         }
         return kv;
     }
@@ -363,7 +363,7 @@ final class TxnApplier {
             in.enableAliasing(true);
             return dev.cetera.api.mvccpb.KeyValue.parseFrom(in);
         } catch (IOException damaged) {
-            throw new IllegalStateException("a stored key-value can't be read", damaged);
+            throw new IllegalStateException("cannot decode a stored key-value", damaged);
         }
     }
 }

@@ -68,14 +68,14 @@ final class MemberJson {
         try {
             var context = read(in);
             if (in.peek() != JsonToken.END_DOCUMENT) {
-                throw new V2FormatException("something follows the member in " + json);
+                throw new V2FormatException("trailing data after the member in " + json);
             }
             return context;
         } catch (V2FormatException e) {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException e) {
             // The last two are how the JSON library reports a value of the wrong kind.
-            throw new V2FormatException("not a member: " + json, e);
+            throw new V2FormatException("invalid member JSON: " + json, e);
         }
     }
 
@@ -91,13 +91,13 @@ final class MemberJson {
             }
             in.endArray();
             if (in.peek() != JsonToken.END_DOCUMENT) {
-                throw new V2FormatException("something follows the members");
+                throw new V2FormatException("trailing data after the member list");
             }
             return members;
         } catch (V2FormatException e) {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException e) {
-            throw new V2FormatException("no list of members", e);
+            throw new V2FormatException("invalid member list JSON", e);
         }
     }
 

@@ -70,7 +70,7 @@ final class MemberTree {
 
     private static void demandDone(V2Outcome outcome) {
         if (!(outcome instanceof V2Outcome.Done)) {
-            throw new IllegalStateException("the tree disagrees with the membership: " + outcome);
+            throw new IllegalStateException("the v2 store is inconsistent with the membership: " + outcome);
         }
     }
 
@@ -105,7 +105,7 @@ final class MemberTree {
         }
         var version = node.value() == null ? null : ClusterVersion.parse(node.value());
         if (version == null) {
-            throw new V2FormatException("the cluster version is no version: " + node.value());
+            throw new V2FormatException("invalid cluster version: " + node.value());
         }
         return version;
     }
@@ -131,7 +131,7 @@ final class MemberTree {
     }
 
     private static long id(V2Node node) throws V2FormatException {
-        return MemberId.parse(name(node)).orElseThrow(() -> new V2FormatException("no id of a member: " + node.key()));
+        return MemberId.parse(name(node)).orElseThrow(() -> new V2FormatException("invalid member ID: " + node.key()));
     }
 
     private static String name(V2Node node) {

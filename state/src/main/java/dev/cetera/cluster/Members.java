@@ -172,7 +172,7 @@ public final class Members {
     private Member existing(long id) {
         var member = now.member(id);
         if (member == null) {
-            throw new IllegalStateException("no member " + MemberId.text(id));
+            throw new IllegalStateException("unknown member " + MemberId.text(id));
         }
         return member;
     }
@@ -238,7 +238,7 @@ public final class Members {
     private MembershipChange setVersion(String text) throws V2FormatException {
         var version = ClusterVersion.parse(text);
         if (version == null) {
-            throw new V2FormatException("the cluster version is no version: " + text);
+            throw new V2FormatException("invalid cluster version: " + text);
         }
         var before = now.version();
         tree.setVersion(version);

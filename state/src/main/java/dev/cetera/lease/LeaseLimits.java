@@ -11,7 +11,7 @@ public record LeaseLimits(int spreadFrom, int endingPerSecond) {
 
     public LeaseLimits {
         if (endingPerSecond < 1) {
-            throw new IllegalArgumentException("no lease would ever end");
+            throw new IllegalArgumentException("lease limits would prevent all expiry");
         }
     }
 }

@@ -37,7 +37,7 @@ final class IndexRestorer {
         for (var more = cursor.first(); more; more = cursor.next()) {
             var key = cursor.key();
             if (!Revision.isKey(key)) {
-                throw new CorruptionException(path, -1, "a key of bucket key is not a revision");
+                throw new CorruptionException(path, -1, "invalid revision in bucket key");
             }
             last = Revision.mainOf(key);
             take(key, KeyValue.of(cursor.value()));
@@ -49,7 +49,7 @@ final class IndexRestorer {
 
     private void take(byte[] revisionKey, KeyValue kv) throws CorruptionException {
         if (!kv.isSound()) {
-            throw new CorruptionException(path, -1, "a record of bucket key is not a key-value");
+            throw new CorruptionException(path, -1, "invalid key-value record in bucket key");
         }
         var main = Revision.mainOf(revisionKey);
         var sub = Revision.subOf(revisionKey);

@@ -226,9 +226,9 @@ public final class RangeCursor implements Closeable {
                 return kv;
             }
         } catch (GoneException impossible) {
-            throw new IllegalStateException("a snapshot has lost what it had", impossible);
+            throw new IllegalStateException("data is missing from a backend snapshot", impossible);
         }
-        throw new IllegalStateException("a moment has lost what it had");
+        throw new IllegalStateException("data is missing from a store view");
     }
 
     /// The next one that the shape lets through, null at the end and once this is closed.

@@ -22,7 +22,7 @@ public record StoreLimits(
                 || compactedRevisions < 1
                 || compactedBytes < 1
                 || listedBytes < 0) {
-            throw new IllegalArgumentException("nothing can be done in such portions");
+            throw new IllegalArgumentException("store limits are too small");
         }
     }
 }

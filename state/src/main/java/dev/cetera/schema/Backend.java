@@ -223,7 +223,7 @@ public final class Backend implements Closeable {
 
     private void requireSound() throws IOException {
         if (broken != null) {
-            throw new IOException("the backend cannot be written any more", broken);
+            throw new IOException("the backend is no longer writable", broken);
         }
     }
 

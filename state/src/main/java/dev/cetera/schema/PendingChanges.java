@@ -42,7 +42,7 @@ final class PendingChanges {
     void end(long newIndex) {
         synchronized (lock) {
             if (newIndex < index) {
-                throw new IllegalStateException("consistent index falls from " + index + " to " + newIndex);
+                throw new IllegalStateException("consistent index would decrease from " + index + " to " + newIndex);
             }
             ended.addAll(open);
             endedBytes += openBytes;

@@ -15,7 +15,7 @@ record Position(long index, long revision) {
             long revision = 0;
             if (cursor.last()) {
                 if (!Revision.isKey(cursor.key())) {
-                    throw new CorruptionException(bolt.path(), -1, "a key of bucket key is not a revision");
+                    throw new CorruptionException(bolt.path(), -1, "invalid revision in bucket key");
                 }
                 revision = Revision.mainOf(cursor.key());
             }

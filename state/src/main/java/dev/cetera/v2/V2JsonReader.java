@@ -46,7 +46,7 @@ final class V2JsonReader {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException | DateTimeException e) {
             // The last three are how the JSON library and the parsers below report a value of the wrong kind.
-            throw new V2FormatException("the saved tree can't be read: " + e.getMessage(), e);
+            throw new V2FormatException("cannot parse the v2 store: " + e.getMessage(), e);
         }
     }
 
@@ -61,10 +61,10 @@ final class V2JsonReader {
             }
         });
         if (in.peek() != JsonToken.END_DOCUMENT) {
-            throw new V2FormatException("something follows the saved tree");
+            throw new V2FormatException("trailing data after the v2 store");
         }
         if (root == null || !root.isDirectory()) {
-            throw new V2FormatException("the saved tree has no root directory");
+            throw new V2FormatException("the v2 store has no root directory");
         }
         return new V2Json.State(root, history, index, stats);
     }
@@ -144,12 +144,12 @@ final class V2JsonReader {
 
     private String child(String parent, String name) throws V2FormatException {
         if (name.isEmpty() || name.indexOf('/') >= 0 || name.equals(".") || name.equals("..")) {
-            throw new V2FormatException("the saved tree has a node of the impossible name '" + name + "'");
+            throw new V2FormatException("the v2 store has a node with the invalid name '" + name + "'");
         }
         var path = V2Path.child(parent, name);
         pathsLeft -= path.length();
         if (pathsLeft < 0) {
-            throw new V2FormatException("the saved tree is deeper than its text");
+            throw new V2FormatException("the v2 store is nested deeper than its size allows");
         }
         return path;
     }
@@ -256,7 +256,7 @@ final class V2JsonReader {
             }
         });
         if (event.action == null || event.node == null) {
-            throw new V2FormatException("the saved history has an event of no known kind");
+            throw new V2FormatException("the v2 event history has an unknown action");
         }
         return new V2Event(event.action, event.node, event.previous, event.refresh, event.node.modifiedIndex());
     }
@@ -349,7 +349,7 @@ final class V2JsonReader {
         }
         var time = OffsetDateTime.parse(text).withOffsetSameInstant(ZoneOffset.UTC);
         if (time.getYear() < 0 || time.getYear() > 9999) {
-            throw new V2FormatException("the saved tree has a time that Go can't write: " + text);
+            throw new V2FormatException("the v2 store has an invalid timestamp: " + text);
         }
         return time.toInstant();
     }

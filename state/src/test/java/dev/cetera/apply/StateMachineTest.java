@@ -489,7 +489,7 @@ class StateMachineTest {
         var request = InternalRaftRequest.newBuilder().setLeaseCheckpoint(LeaseCheckpointRequest.getDefaultInstance());
         assertThatThrownBy(() -> machine.entry(request))
                 .isInstanceOf(IOException.class)
-                .hasMessage("entry 1 of the log (lease_checkpoint) asks for what this version does not implement");
+                .hasMessage("entry 1 of the log (lease_checkpoint) holds a request that this version does not support");
     }
 
     // ---- changes of several members at once ----

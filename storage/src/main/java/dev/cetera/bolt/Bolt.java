@@ -289,7 +289,7 @@ public final class Bolt implements Closeable {
             mapping.release();
         }
         if (progress == Progress.UNKNOWN && failure == null) {
-            failure = new IOException("a commit broke off");
+            failure = new IOException("a commit was aborted");
         }
     }
 

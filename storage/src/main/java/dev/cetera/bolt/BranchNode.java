@@ -94,7 +94,7 @@ final class BranchNode extends Node {
     @Override
     void append(Node next, Pages pages) throws CorruptionException {
         if (!(next instanceof BranchNode branch)) {
-            throw pages.corrupt(next.number * pages.pageSize(), "a leaf page beside a branch page");
+            throw pages.corrupt(next.number * pages.pageSize(), "a branch page has a leaf sibling");
         }
         reserve(count + branch.count);
         System.arraycopy(branch.keys, 0, keys, count, branch.count);

@@ -20,7 +20,8 @@ final class FreelistPage {
         long offset = pages.offset(number);
         int flags = pages.map().get(Page.SHORT, offset + 8) & 0xffff;
         if (flags != Page.FREELIST) {
-            throw pages.corrupt(offset, "page " + number + " is no freelist but " + Page.typeName(flags));
+            throw pages.corrupt(
+                    offset, "page " + number + " should be a freelist but has type " + Page.typeName(flags));
         }
         return number;
     }
@@ -36,7 +37,7 @@ final class FreelistPage {
             at += Long.BYTES;
         }
         if (count < 0 || count > (offset + bytes - at) / Long.BYTES) {
-            throw pages.corrupt(offset, "a freelist of " + count + " pages in " + bytes + " bytes");
+            throw pages.corrupt(offset, "a freelist of " + count + " pages does not fit in " + bytes + " bytes");
         }
         var list = new long[Math.toIntExact(count)];
         for (int i = 0; i < list.length; i++) {

@@ -103,7 +103,7 @@ final class LeafNode extends Node {
     @Override
     void append(Node next, Pages pages) throws CorruptionException {
         if (!(next instanceof LeafNode leaf)) {
-            throw pages.corrupt(next.number * pages.pageSize(), "a branch page beside a leaf page");
+            throw pages.corrupt(next.number * pages.pageSize(), "a leaf page has a branch sibling");
         }
         reserve(count + leaf.count);
         System.arraycopy(leaf.keys, 0, keys, count, leaf.count);

@@ -47,11 +47,11 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
         }
         int pageSize = page.getInt(at + 24);
         if (pageSize < 1024 || pageSize > 1 << 24 || Integer.bitCount(pageSize) != 1) {
-            return new Decoded.Invalid("page size " + Integer.toUnsignedString(pageSize) + " makes no sense");
+            return new Decoded.Invalid("page size " + Integer.toUnsignedString(pageSize) + " is invalid");
         }
         long txid = page.getLong(at + 64);
         if (txid >>> TXID_BITS != 0) {
-            return new Decoded.Invalid("transaction id " + Long.toUnsignedString(txid) + " makes no sense");
+            return new Decoded.Invalid("transaction id " + Long.toUnsignedString(txid) + " is invalid");
         }
         return new Decoded.Valid(new Meta(
                 pageSize,

@@ -131,7 +131,7 @@ final class Page implements Elements {
     }
 
     private CorruptionException beyond(int i) {
-        return pages.corrupt(element(i), "element " + i + " reaches beyond its page");
+        return pages.corrupt(element(i), "element " + i + " extends beyond its page");
     }
 
     /// Where the content of the elements begins, for [#contentEnd] of the first one.
@@ -146,7 +146,7 @@ final class Page implements Elements {
     long contentEnd(int i, long previous) throws CorruptionException {
         long from = keyOffset(i);
         if (from < previous) {
-            throw pages.corrupt(element(i), "element " + i + " lies over the one before");
+            throw pages.corrupt(element(i), "element " + i + " overlaps the previous element");
         }
         return from + keyLength(i) + (leaf ? valueLength(i) : 0);
     }
@@ -192,10 +192,10 @@ final class Page implements Elements {
         long header = keyOffset(i) + keyLength(i);
         int length = valueLength(i);
         if (location == Location.INLINE) {
-            throw pages.corrupt(header, "a bucket in an inline bucket");
+            throw pages.corrupt(header, "an inline bucket contains a nested bucket");
         }
         if (length < BUCKET_HEADER) {
-            throw pages.corrupt(header, "a bucket header of " + length + " bytes");
+            throw pages.corrupt(header, "invalid bucket header of " + length + " bytes");
         }
         long root = map.get(LONG, header);
         if (root != 0) {

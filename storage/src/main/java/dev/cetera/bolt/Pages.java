@@ -26,11 +26,12 @@ record Pages(Path file, MemorySegment map, int pageSize, long highWater) {
     long runBytes(long number) throws CorruptionException {
         long offset = offset(number);
         if (map.get(Page.LONG, offset) != number) {
-            throw corrupt(offset, "page " + number + " says that it is page " + map.get(Page.LONG, offset));
+            throw corrupt(offset, "page " + number + " identifies itself as page " + map.get(Page.LONG, offset));
         }
         long overflow = map.get(Page.INT, offset + 12) & 0xffffffffL;
         if (overflow >= highWater - number) {
-            throw corrupt(offset, "page " + number + ": " + overflow + " overflow pages reach beyond " + highWater);
+            throw corrupt(
+                    offset, "page " + number + ": " + overflow + " overflow pages extend beyond page " + highWater);
         }
         return (overflow + 1) * pageSize;
     }
@@ -44,7 +45,7 @@ record Pages(Path file, MemorySegment map, int pageSize, long highWater) {
 
     void checkDepth(int depth) throws CorruptionException {
         if (depth >= Elements.MAX_DEPTH) {
-            throw corrupt(-1, "branch pages lead in a circle");
+            throw corrupt(-1, "branch pages form a cycle");
         }
     }
 

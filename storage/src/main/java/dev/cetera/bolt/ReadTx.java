@@ -46,7 +46,7 @@ public final class ReadTx implements Tx, Closeable {
         var leaf = (Page) Elements.leaf(pages.page(version.meta().root()), pages, name);
         int i = leaf.find(name);
         if (i >= 0 && !leaf.isBucket(i)) {
-            throw pages.corrupt(-1, "a value in the place of bucket " + shown(name));
+            throw pages.corrupt(-1, "found a value instead of bucket " + shown(name));
         }
         return i < 0 ? null : leaf.bucket(i);
     }
@@ -67,7 +67,7 @@ public final class ReadTx implements Tx, Closeable {
                 byte[] name = cursor.key();
                 if (!names.isEmpty() && Arrays.compareUnsigned(names.getLast(), name) >= 0) {
                     throw pages.corrupt(
-                            -1, "bucket " + shown(name) + " stands behind bucket " + shown(names.getLast()));
+                            -1, "bucket " + shown(name) + " is out of order after bucket " + shown(names.getLast()));
                 }
                 names.add(name);
             }

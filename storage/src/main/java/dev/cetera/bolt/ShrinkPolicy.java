@@ -22,7 +22,8 @@ public record ShrinkPolicy(long leastFreeBytes, double leastFreeShare, long byte
 
     public ShrinkPolicy {
         if (leastFreeBytes < 0 || !(leastFreeShare >= 0 && leastFreeShare <= 1)) {
-            throw new IllegalArgumentException("no part of a file: " + leastFreeBytes + " bytes, " + leastFreeShare);
+            throw new IllegalArgumentException(
+                    "invalid shrink thresholds: " + leastFreeBytes + " bytes, " + leastFreeShare);
         }
     }
 }

@@ -27,7 +27,7 @@ public final class WriteTx implements Tx, AutoCloseable {
 
     void checkOpen() {
         if (!open) {
-            throw new IllegalStateException("the transaction is over");
+            throw new IllegalStateException("the transaction is closed");
         }
     }
 
@@ -110,7 +110,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     Tree tree(byte[] name) throws CorruptionException {
         var writer = writer(name);
         if (writer == null) {
-            throw base.pages().corrupt(-1, "bucket " + ReadTx.shown(name) + " is listed but not to be found");
+            throw base.pages().corrupt(-1, "bucket " + ReadTx.shown(name) + " is listed but cannot be found");
         }
         return writer.tree();
     }

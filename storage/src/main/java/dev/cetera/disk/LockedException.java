@@ -8,6 +8,6 @@ public final class LockedException extends IOException {
     private static final long serialVersionUID = 1;
 
     public LockedException(Path file) {
-        super("file is locked by another user: " + file);
+        super("file is already locked: " + file);
     }
 }

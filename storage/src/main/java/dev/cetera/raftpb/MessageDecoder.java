@@ -145,7 +145,7 @@ final class MessageDecoder {
     }
 
     private Message.Propose propose() throws MalformedException {
-        require(!entries.isEmpty(), "that proposes nothing");
+        require(!entries.isEmpty(), "without entries");
         List<Payload> payloads = new ArrayList<>(entries.size());
         for (var entry : entries) {
             checkChange(entry.type(), entry.data());
@@ -157,7 +157,7 @@ final class MessageDecoder {
     private Message.Append append() throws MalformedException {
         List<Entry> all = new ArrayList<>(entries.size());
         for (var entry : entries) {
-            require(entry.term() >= 1 && entry.index() >= 1, "with an entry that has no position");
+            require(entry.term() >= 1 && entry.index() >= 1, "with an entry whose term or index is 0");
             all.add(new Entry(entry.term(), entry.index(), entry.type(), entry.data()));
         }
         checkSequence(term, logTerm, index, all);
@@ -168,7 +168,7 @@ final class MessageDecoder {
         boolean beginning = prevIndex == 0 && prevTerm == 0;
         boolean position = prevIndex >= 1 && prevTerm >= 1;
         if (!(beginning || position) || prevTerm > term || prevIndex > Long.MAX_VALUE - entries.size()) {
-            throw malformed(MessageType.APP, "of term " + term + " behind " + prevTerm + "/" + prevIndex);
+            throw malformed(MessageType.APP, "of term " + term + " after entry " + prevTerm + "/" + prevIndex);
         }
         long lastTerm = prevTerm;
         long nextIndex = prevIndex + 1;
@@ -176,8 +176,8 @@ final class MessageDecoder {
             if (entry.index() != nextIndex || entry.term() < lastTerm || entry.term() > term) {
                 throw malformed(
                         MessageType.APP,
-                        "of term " + term + " with " + entry.term() + "/" + entry.index() + " behind " + lastTerm + "/"
-                                + (nextIndex - 1));
+                        "of term " + term + " with " + entry.term() + "/" + entry.index() + " after entry " + lastTerm
+                                + "/" + (nextIndex - 1));
             }
             checkChange(entry.type(), entry.data());
             lastTerm = entry.term();
@@ -196,12 +196,12 @@ final class MessageDecoder {
         if (!reject) {
             return new Message.AppendAccepted(to, from, term, index);
         }
-        require(logTerm <= term, "of term " + term + " that knows an entry of term " + logTerm);
+        require(logTerm <= term, "of term " + term + " with the higher log term " + logTerm);
         return new Message.AppendRejected(to, from, term, index, hint, logTerm);
     }
 
     private Message.VoteRequest vote(Campaign campaign) throws MalformedException {
-        require(logTerm <= term, "for term " + term + " behind an entry of term " + logTerm);
+        require(logTerm <= term, "for term " + term + " with the higher log term " + logTerm);
         return new Message.VoteRequest(to, from, term, campaign, logTerm, index);
     }
 
@@ -226,7 +226,7 @@ final class MessageDecoder {
         for (long id : conf.learners()) {
             good &= id != 0 && members.add(id);
         }
-        require(good, "with a snapshot of no possible cluster");
+        require(good, "with an invalid membership in its snapshot");
     }
 
     /// The number of a read request is the data of the one entry.

@@ -64,7 +64,7 @@ final class LogReader {
     Wal.Replay replay() throws BadLogException {
         long last = start.index() + entries.size();
         if (hardState.commit() > last) {
-            throw records.bad("wal: committed up to " + hardState.commit() + ", and the last entry is " + last);
+            throw records.bad("wal: committed up to " + hardState.commit() + ", but the last entry is " + last);
         }
         try {
             return new Wal.Replay(WalCodec.decodeMetadata(metadata()), hardState, entries);

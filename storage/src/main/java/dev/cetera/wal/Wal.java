@@ -224,7 +224,7 @@ public final class Wal implements Closeable {
     public void goOnFrom(SnapshotMark mark, HardState state) throws IOException {
         requireUsable();
         if (state.commit() != mark.index()) {
-            throw new IllegalArgumentException(state + " does not go with " + mark);
+            throw new IllegalArgumentException(state + " is inconsistent with " + mark);
         }
         try {
             if (lastIndex > mark.index()) {

@@ -89,7 +89,7 @@ final class HostileFileTest {
         int leaf = page(file, Page.LEAF);
         var bytes = buffer(file);
         bytes.putInt(leaf + 16 + 16 + 4, bytes.getInt(leaf + 16 + 4) - 16);
-        assertThat(findings(file)).anyMatch(finding -> finding.contains("lies over the one before"));
+        assertThat(findings(file)).anyMatch(finding -> finding.contains("overlaps the previous element"));
     }
 
     @Test
@@ -131,7 +131,7 @@ final class HostileFileTest {
                 var tx = bolt.read()) {
             assertThatThrownBy(() -> tx.bucket(new byte[] {'b'}))
                     .isInstanceOf(CorruptionException.class)
-                    .hasMessageContaining("a value in the place of bucket b");
+                    .hasMessageContaining("found a value instead of bucket b");
         }
     }
 
@@ -154,7 +154,7 @@ final class HostileFileTest {
             assertThatThrownBy(reader::buckets)
                     .isInstanceOf(CorruptionException.class)
                     .hasMessageContaining(FILE.toString())
-                    .hasMessageContaining("bucket lease stands behind bucket quth");
+                    .hasMessageContaining("bucket lease is out of order after bucket quth");
         }
     }
 
@@ -183,7 +183,7 @@ final class HostileFileTest {
             assertThat(writer.names()).contains(name);
             assertThatThrownBy(() -> writer.tree(name))
                     .isInstanceOf(CorruptionException.class)
-                    .hasMessageContaining("is listed but not to be found");
+                    .hasMessageContaining("is listed but cannot be found");
         }
     }
 }

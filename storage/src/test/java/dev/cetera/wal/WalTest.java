@@ -161,7 +161,7 @@ class WalTest {
         }
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
-                .hasMessageContaining("committed up to 9, and the last entry is 5")
+                .hasMessageContaining("committed up to 9, but the last entry is 5")
                 .hasMessageContaining(".wal");
     }
 

@@ -314,7 +314,7 @@ class BootstrapTest {
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> SteppedEngine.started(disk))
                     .isInstanceOf(CorruptionException.class)
-                    .hasMessageContaining("a user or a role can't be read");
+                    .hasMessageContaining("cannot decode a lease, alarm, user or role");
         }
         Backend.open(disk, SteppedEngine.DB).close();
     }

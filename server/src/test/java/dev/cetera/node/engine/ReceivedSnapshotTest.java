@@ -89,7 +89,7 @@ class ReceivedSnapshotTest {
     void aDatabaseBehindItsSnapshotIsRefused() throws Exception {
         long beyond = scene.index() + 1_000;
         assertThatThrownBy(() -> member.receive(at(scene.message(), beyond), scene.database()))
-                .hasMessageContaining("before that of its snapshot, " + beyond);
+                .hasMessageContaining("below the snapshot index " + beyond);
         assertThat(arrived()).isEmpty();
     }
 
@@ -98,7 +98,7 @@ class ReceivedSnapshotTest {
         var broken = new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(StandardCharsets.UTF_8));
         assertThatThrownBy(() -> member.receive(with(scene.message(), broken), scene.database()))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("legacy tree");
+                .hasMessageContaining("v2 store");
         assertThat(arrived()).isEmpty();
     }
 
