@@ -46,7 +46,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A running member with its ports. Shared; [#close] is idempotent.
+/// A running member with its client and peer listeners. Start one with [#start(Config, Consumer)].
+///
+/// Thread-safe; [#close] is idempotent.
 public final class Cetera implements AutoCloseable {
     private static final Log LOG = Log.of("embed");
     private static final Log MEMBER_LOG = Log.of("etcdserver");
@@ -74,14 +76,15 @@ public final class Cetera implements AutoCloseable {
         this.eventLoops = EventLoops.best();
     }
 
-    /// Starts a member within an application and returns when it runs, which may be before it can serve: see
-    /// [#serving] and [#clientAddresses]. It leaves signals and the level of the log to the application.
+    /// Starts a member inside an application. Returns once the member is running, which may be before it can serve
+    /// clients; see [#serving] and [#clientAddresses]. Signal handling and the log level are left to the
+    /// application.
     ///
-    /// @param config of [Config#ofFlags]
-    /// @param end    told once, on a thread of its own, when the member cannot go on, or by a
-    ///     [dev.cetera.node.RemovedException] that its cluster has removed it; the application then closes it,
-    ///     or ends
-    /// @throws IOException when it cannot start; the message is for the operator
+    /// @param config the member's configuration, for example from [Config#ofFlags]
+    /// @param end called once, on a dedicated thread, if the member cannot continue, or with a
+    ///     [dev.cetera.node.RemovedException] if it was removed from its cluster; the application should then close
+    ///     the member or exit
+    /// @throws IOException if the member cannot start; the message is meant for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
         return start(config, DiskMember::start, _ -> {}, end);
     }
@@ -322,22 +325,24 @@ public final class Cetera implements AutoCloseable {
         return last < 0 ? "" : version.substring(0, last);
     }
 
-    /// Done when clients are served; fails when the member never will. What follows on it may block.
+    /// Returns a future that completes when the member serves clients, or fails if it never will. Dependent actions
+    /// may block.
     public CompletableFuture<Void> serving() {
         return serving;
     }
 
-    /// Where clients are served, in the order of the listen URLs.
+    /// Returns the addresses on which clients are served, in the order of the listen URLs.
     public List<InetSocketAddress> clientAddresses() {
         var port = clientPort;
         return port == null ? List.of() : port.addresses();
     }
 
-    /// Hands leadership on, takes no more calls, waits for those under way, stops the member and lets the ports
-    /// go. The ways to the other members are open until the member has stopped: they may be waiting for it.
+    /// Stops the member gracefully: transfers leadership, rejects new calls, waits for calls in progress, stops the
+    /// member and releases its ports. Peer connections stay open until the member has stopped, because other
+    /// members may be waiting for it.
     ///
-    /// An interrupt ends the waiting for others, and the member is closed all the same. Whoever calls this while
-    /// another thread closes the member returns when that is done: then it can be started again.
+    /// An interrupt cuts the waiting short, but the member is still closed. If another thread is already closing
+    /// the member, this method returns when that has finished, so the member can then be started again.
     @Override
     public synchronized void close() {
         if (closed) {
@@ -405,7 +410,10 @@ public final class Cetera implements AutoCloseable {
         eventLoops.close();
     }
 
-    /// Waits until clients are served.
+    /// Waits up to `millis` milliseconds until the member serves clients.
+    ///
+    /// @throws IOException if the member will never serve, or does not serve in time
+    /// @throws InterruptedException if the calling thread is interrupted
     public void awaitServing(long millis) throws IOException, InterruptedException {
         try {
             serving.get(millis, TimeUnit.MILLISECONDS);

@@ -1,4 +1,8 @@
-/// A member as one object ([Cetera]) for applications that embed it, and as a program ([Main]).
+/// Assembles a complete member: storage, raft, peer transport, listeners and metrics.
+///
+/// Start at [Cetera], the public API for applications that embed a member, or at [Main], the server program. This is
+/// the only package that wires all the others. Signal handling and logging setup affect the whole process, so [Cetera]
+/// leaves them to its caller.
 @NullMarked
 package dev.cetera.embed;
 

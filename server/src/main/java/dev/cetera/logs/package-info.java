@@ -1,9 +1,9 @@
-/// etcd 3.3's log: lines of time, level, package and message on standard error, which tools search for fixed
-/// texts.
+/// Logging in etcd 3.3's format: time, level, package and message on standard error. Tools search these lines for fixed
+/// texts, so messages that etcd also logs must match exactly.
 ///
-/// Anything that logs through java.util.logging under one of etcd's package names, `etcdserver/membership` say,
-/// appears here. [Log] is how the server does, with all of etcd's levels. [Logs] installs it all, for a program
-/// that is a server and nothing else; an embedding application keeps its own logging.
+/// Start at [Log], the server's logger, which has all of etcd's levels. Anything logged through `java.util.logging`
+/// under one of etcd's package names, such as `etcdserver/membership`, appears in the same output. Only the server
+/// program installs that output, with [Logs]; an embedding application keeps its own logging.
 @NullMarked
 package dev.cetera.logs;
 

@@ -1,8 +1,10 @@
-/// The numbers a member tells of itself, in Prometheus' text format and by etcd's names.
+/// A member's metrics, in the Prometheus text format and under etcd's names.
 ///
-/// etcd's names break the rules that the Prometheus client library enforces (gauges that end in `_total`,
-/// counters that don't), so the few kinds of metric are here: [Counter], [Gauge], [Histogram] in a [Registry].
-/// [Metrics] is the list of all families that a member has; whoever counts holds its field, resolved once.
+/// Start at [Metrics], which declares every metric family. Code that records a metric looks it up once and keeps the
+/// reference.
+///
+/// etcd's names break rules that the Prometheus client library enforces (some gauges end in `_total` and some counters
+/// do not), so this package has its own [Counter], [Gauge], [Histogram] and [Registry].
 @NullMarked
 package dev.cetera.metrics;
 

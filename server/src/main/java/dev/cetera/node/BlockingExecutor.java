@@ -6,12 +6,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
-/// What answers clients and may take long (big ranges, hashes, snapshots, defragmentation): run by an executor
-/// that may refuse, so that it need not hold any number of them.
+/// Runs client operations that may take long: large ranges, hashes, snapshots and defragmentation. The underlying
+/// executor may reject a job, which keeps its queue bounded.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public final class BlockingExecutor {
-    /// Work on files.
+    /// A job that does file I/O.
     @FunctionalInterface
     public interface Job {
         void run() throws IOException;
@@ -21,13 +21,13 @@ public final class BlockingExecutor {
     private final Consumer<Throwable> fatal;
     private volatile boolean closed;
 
-    /// @param fatal told what makes it unsafe to go on
+    /// @param fatal called with an error after which the member cannot safely continue
     public BlockingExecutor(Executor executor, Consumer<Throwable> fatal) {
         this.executor = executor;
         this.fatal = fatal;
     }
 
-    /// Where the executor lets it run.
+    /// Runs the job on the executor, or fails the callback if the executor rejects it.
     public void later(Callback<?> callback, Job job) {
         try {
             executor.execute(() -> now(callback, job));
@@ -36,9 +36,9 @@ public final class BlockingExecutor {
         }
     }
 
-    /// On the caller's thread. A file that can't be read any more ends the member: what it would answer next
-    /// might be wrong. So does a bug. The answer may have been given by then; that is up to the client's call
-    /// to see.
+    /// Runs the job on the calling thread. An unreadable file or a bug is fatal to the member, because later
+    /// responses could be wrong. The callback may already have completed by then; the client's call must handle
+    /// that case.
     public void now(Callback<?> callback, Job job) {
         if (closed) {
             callback.refused(Refusal.STOPPED);
@@ -54,7 +54,7 @@ public final class BlockingExecutor {
         }
     }
 
-    /// Takes nothing more.
+    /// Stops accepting jobs.
     public void close() {
         closed = true;
     }

@@ -3,33 +3,33 @@ package dev.cetera.node;
 import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.AuthSnapshot;
 
-/// On whose account something is asked of a member, as far as the service that took the call could find out.
+/// The identity behind a request, as far as the receiving service could establish it. Immutable.
 public sealed interface Caller {
-    /// The member itself, for work of its own.
+    /// The member itself, for internal requests.
     record Member() implements Caller {}
 
-    /// Whoever it is gave no name.
+    /// A client without credentials.
     record Anonymous() implements Caller {}
 
-    /// Whoever it is has a token that this member does not know: it has ended, is from before a restart, or never
-    /// was one. Good for the renewal of leases alone.
+    /// A client whose token this member does not recognize: it has expired, predates a restart, or was never valid.
+    /// It may only renew leases.
     record Unknown() implements Caller {}
 
-    /// A user who is known by a certificate, or by a token that is good as long as it is kept: the rights are
-    /// those of the moment.
+    /// A user identified by a certificate or by a token that stays valid while it is stored. The current
+    /// permissions apply.
     record User(String user) implements Caller {}
 
-    /// A user who is known by a token that says under which rights it was given.
+    /// A user identified by a token that carries the auth revision at which it was issued.
     record UserAtRevision(String user, long revision) implements Caller {}
 
-    /// The same with the rights of the moment, for what it has had since before they changed.
+    /// Returns the same caller under the current permissions, for something it has held since before they changed.
     default Caller ofNow() {
         return this instanceof UserAtRevision(var user, long _) ? new User(user) : this;
     }
 
-    /// How this caller stands in the log, under the rights of one moment. What the member itself asks for is never
-    /// too old: of a lease that ends while accounts change, etcd 3.4.27 and later delete the keys at once, others
-    /// when it is asked for again.
+    /// Returns this caller's identity for a log entry under the given auth state. The member's own requests are
+    /// never stale: if a lease expires while users or roles change, etcd 3.4.27 and later delete its keys at once,
+    /// and other releases only when the revocation is retried.
     default AuthInfo under(AuthSnapshot authSnapshot) {
         return switch (this) {
             case Member() -> authSnapshot.enabled() ? new AuthInfo(AuthInfo.ROOT, Long.MAX_VALUE) : AuthInfo.NOBODY;

@@ -43,49 +43,48 @@ import dev.cetera.apply.ResponseMemoryBudget;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One member as the services see it.
+/// The operations of one member, as the services use them.
 ///
-/// Every operation returns at once, never blocks the caller (a Netty event loop), and answers exactly once,
-/// from any thread. Requests arrive already checked for form (empty keys, duplicate keys, too many operations,
-/// sizes); what depends on state is checked behind this door.
+/// Every operation returns at once, never blocks the caller (a Netty event loop), and completes its callback exactly
+/// once, from any thread. The service validates a request's form (empty keys, duplicate keys, operation count, sizes);
+/// the implementation checks whatever depends on state.
 ///
-/// **Headers.** An answer that is a message carries a header with `revision` alone; a revision of 0 (or no
-/// header) means "none of its own", and the service then writes the current one. The service adds cluster,
-/// member and term. Answers without a revision by nature (member list, alarm, defragment) need no header at
-/// all. Inner headers of a transaction come complete.
+/// **Headers.** A response message has a header with only `revision` set. If the revision is 0 or the header is absent,
+/// the service fills in the current revision. The service also adds the cluster ID, member ID and term. Responses that
+/// have no revision (member list, alarm, defragment) need no header. The inner headers of a transaction are complete.
 ///
-/// **Deadlines.** The member gives up on a proposal or a linearizable read after its own request timeout and
-/// refuses with `TIMED_OUT`. It refuses with `STOPPED` what is outstanding when it closes.
+/// **Deadlines.** A proposal or linearizable read fails with `TIMED_OUT` after the member's own request timeout.
+/// Operations still pending when the member closes fail with `STOPPED`.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public interface Node extends PeerRequestHandler {
     // ---- who asks ----
 
-    /// The same member, as one caller may use it. While access control is off, everybody may use all of it.
-    /// The node that a member hands out is its own, which is asked for nothing: a service that works for
-    /// clients goes through here first.
+    /// Returns a view of this member restricted to the caller's permissions. While authentication is disabled,
+    /// every caller may do everything. The node that a member exposes acts as the member itself and checks no
+    /// permissions, so a service must call this before it serves a client.
     Node as(Caller caller);
 
-    /// Whether access control is on.
+    /// Returns whether authentication is enabled.
     boolean asksWho();
 
-    /// Of users, roles and permissions; rises with every change of them.
+    /// Returns the auth revision, which increases with every change to users, roles or permissions.
     long authRevision();
 
-    /// Finds out whom a token was given to.
+    /// Resolves a token to the caller it was issued to.
     ///
-    /// @param callback refused with `INVALID_TOKEN`
+    /// @param callback fails with `INVALID_TOKEN` if the token is not valid
     void identify(String token, Callback<Caller> callback);
 
-    /// Gives a token for a password.
+    /// Checks a password and issues a token.
     void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback);
 
-    /// Asks for something about users and roles: one of the fields `auth_...`.
+    /// Executes a user or role request, given as one of the `auth_...` fields.
     ///
-    /// @param type of the response to it
+    /// @param type the response type
     <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback);
 
-    /// Why this caller may not watch a range, written as in a request; null when it may.
+    /// Returns why this caller may not watch the range, or null if it may. The range is encoded as in a request.
     @Nullable
     Refusal mayWatch(byte[] key, byte[] rangeEnd);
 
@@ -95,50 +94,52 @@ public interface Node extends PeerRequestHandler {
 
     long memberId();
 
-    /// The raft term, as this member knows it.
+    /// Returns the latest raft term that this member knows.
     long term();
 
     /// The store's current revision.
     long revision();
 
-    /// Whether some member is known to lead.
+    /// Returns whether this member knows a leader.
     boolean hasLeader();
 
-    /// Has something run, once, when nobody has been known to lead for long. It must not block.
+    /// Registers a listener that runs once, after a prolonged period without a known leader. It must not block.
     void whenLeaderless(Runnable then);
 
-    /// Takes that back.
+    /// Removes a listener registered with [#whenLeaderless].
     void notWhenLeaderless(Runnable then);
 
-    /// Whether this member leads.
+    /// Returns whether this member is the leader.
     boolean isLeader();
 
-    /// `3.3.0` and the like, or `not_decided` before the cluster has agreed on it.
+    /// Returns the cluster version, such as `3.3.0`, or `not_decided` until the cluster has agreed on one.
     String clusterVersion();
 
-    /// The alarms that are raised, in a stable order.
+    /// Returns the active alarms in a stable order.
     List<AlarmMember> alarms();
 
-    /// Of the heap, for answers that have to be held as a whole.
+    /// Returns the heap budget for responses that must be held in memory in full.
     ResponseMemoryBudget room();
 
     // ---- key-value ----
 
-    /// Linearizable unless the request says serializable.
+    /// Reads a range. The read is linearizable unless the request is marked serializable.
     void range(RangeRequest request, Callback<RawRangeResponse> callback);
 
     void put(PutRequest request, Callback<PutResponse> callback);
 
     void deleteRange(DeleteRangeRequest request, Callback<DeleteRangeResponse> callback);
 
-    /// A transaction of ranges alone is a read: linearizable unless every range in it is serializable.
+    /// Executes a transaction. One that contains only ranges is a read, and is linearizable unless every range is
+    /// serializable.
     void txn(TxnRequest request, Callback<TxnResponse> callback);
 
-    /// `physical` answers when the old data has left the backend file.
+    /// Compacts the key history. With `physical`, completes only after the old data is removed from the backend
+    /// file.
     void compact(CompactionRequest request, Callback<CompactionResponse> callback);
 
-    /// Answers the store's revision once this member has applied everything that was committed when it was
-    /// asked: what a linearizable read waits for, with nothing read.
+    /// Waits until this member has applied everything committed before the call, then completes with the store's
+    /// revision. This is the wait of a linearizable read, without the read.
     void linearize(Callback<Long> callback);
 
     // ---- leases ----
@@ -147,11 +148,11 @@ public interface Node extends PeerRequestHandler {
 
     void leaseRevoke(LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback);
 
-    /// Renews one lease. An unknown or expired lease is no refusal: the answer has TTL 0. The header is taken
-    /// before the renewal. Calls may overlap; each is answered in its own time.
+    /// Renews one lease. An unknown or expired lease is not an error: the response has TTL 0. The header is
+    /// captured before the renewal. Calls may overlap and complete in any order.
     void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback);
 
-    /// An unknown lease is no refusal: the answer has TTL -1.
+    /// Reports a lease's remaining TTL. An unknown lease is not an error: the response has TTL -1.
     void leaseTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
 
     void leaseLeases(Callback<LeaseLeasesResponse> callback);
@@ -162,29 +163,29 @@ public interface Node extends PeerRequestHandler {
 
     void memberList(Callback<MemberListResponse> callback);
 
-    /// Adds a member with these peer URLs. Answers with the new member, whose process starts only now, and the
-    /// list after it.
+    /// Adds a member with the given peer URLs. The response has the new member, whose process is started
+    /// afterwards, and the updated member list.
     void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback);
 
-    /// Removes a member for ever. Its process stops by itself.
+    /// Removes a member permanently. Its process stops by itself.
     void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback);
 
-    /// Gives a member other peer URLs.
+    /// Replaces a member's peer URLs.
     void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback);
 
-    /// Makes a voter of a learner.
+    /// Promotes a learner to a voting member.
     void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback);
 
-    /// Hands leadership to another member and answers once that leads. Refused where this member doesn't lead.
+    /// Transfers leadership and completes once the target is the leader. Fails if this member is not the leader.
     void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback);
 
-    /// Everything of a status but the version, which the service knows.
+    /// Reports this member's status, except for the version, which the service fills in.
     void status(Callback<StatusResponse> callback);
 
     void defragment(Callback<DefragmentResponse> callback);
 
     void hash(Callback<HashResponse> callback);
 
-    /// The receiver of the answer closes it.
+    /// Opens a snapshot of the backend. The callback's receiver must close it.
     void snapshot(Callback<SnapshotSource> callback);
 }

@@ -6,31 +6,31 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import java.util.List;
 
-/// What other members ask of this one: the answering side of [dev.cetera.node.spi.PeerClient], as far as [Node] has no
-/// use for it itself. All of it is answered from here, nothing is passed on to a third member.
+/// The server side of [dev.cetera.node.spi.PeerClient]: handles requests from other members. Every request is served
+/// locally and never forwarded to a third member.
 ///
-/// Shared: any thread may call any method; none blocks, each answers exactly once and within a bounded time.
+/// Thread-safe. No method blocks, and each callback completes exactly once within a bounded time.
 public interface PeerRequestHandler {
-    /// The cluster's members as of the last applied entry, by ascending unsigned id.
+    /// Returns the cluster's members as of the last applied entry, in ascending order of unsigned ID.
     List<Member> members();
 
-    /// Answers once everything is applied that was committed when it was asked.
+    /// Completes once everything committed before the call is applied.
     ///
-    /// @param callback refused with `TIMED_OUT` when that takes longer than a second
+    /// @param callback fails with `TIMED_OUT` after one second
     void caughtUp(Callback<Long> callback);
 
-    /// Starts the countdown of a lease again, if this member is the one that counts. A lease that has ended is
-    /// answered for when it is gone.
+    /// Renews a lease if this member is the primary, the one that tracks lease expiry. For an expired lease,
+    /// completes only after the revocation.
     ///
-    /// @param callback the seconds until it ends; 0 for a lease that there is not; refused with `NOT_LEADER`
-    ///               where somebody else counts, with `TIMED_OUT` where this member does not find out in time
+    /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
+    ///     `NOT_LEADER` if another member is the primary, or with `TIMED_OUT` if this member cannot tell in time
     void renewAsPrimary(long lease, Callback<Long> callback);
 
-    /// What this member itself knows of a lease, whether it counts or not; TTL -1 for a lease that there is
-    /// not.
+    /// Returns this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
+    /// does not exist.
     LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request);
 
-    /// Hash of the keys up to a revision; 0 means the current one. Refused with `COMPACTED` and
-    /// `FUTURE_REVISION`.
+    /// Hashes the keys up to a revision, or the current revision if it is 0. Fails with `COMPACTED` or
+    /// `FUTURE_REVISION` if the revision is unavailable.
     void hashKv(long revision, Callback<HashKVResponse> callback);
 }

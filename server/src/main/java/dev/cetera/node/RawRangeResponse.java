@@ -4,23 +4,22 @@ import dev.cetera.schema.KeyValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The result of a range read, still in stored form: the bytes of each key-value go to the wire as they are.
+/// The result of a range read in stored form, so that each key-value's bytes go to the wire without re-encoding.
 ///
-/// @param revision the store's revision when the read was made (not the one that was read at)
-/// @param kvs      in the order of the answer, already filtered, sorted and cut to the limit; without values when
-///     the request asks for keys only
-/// @param rest     when there are too many of them: all, in the same way; then `kvs` is empty. Whoever gets it
-///     closes it
-/// @param more     whether the limit cut something off
-/// @param count    keys in the range before limit and filters
+/// @param revision the store's revision at the time of the read, not the requested revision
+/// @param kvs the key-values in response order, filtered, sorted and limited; without values for a keys-only request
+/// @param rest for a large result, a stream of all the key-values in the same form; `kvs` is then empty. The receiver
+///     must close it
+/// @param more whether the limit truncated the result
+/// @param count the number of keys in the range before the limit and filters
 public record RawRangeResponse(
         long revision, List<KeyValue> kvs, @Nullable StreamedRange rest, boolean more, long count) {
-    /// One that is in memory as a whole.
+    /// Creates a result that is entirely in memory.
     public RawRangeResponse(long revision, List<KeyValue> kvs, boolean more, long count) {
         this(revision, kvs, null, more, count);
     }
 
-    /// Key-values in the answer.
+    /// Returns the number of key-values in the response.
     public long number() {
         return rest == null ? kvs.size() : rest.number();
     }

@@ -1,7 +1,7 @@
 package dev.cetera.node;
 
-/// The cluster has removed this member for good: nothing is wrong, but it has no more business here. Whoever
-/// started the member closes it in good order; the program ends with exit code 0.
+/// Signals that this member was permanently removed from its cluster. This is not a failure. The application that
+/// started the member should close it normally; the server program exits with code 0.
 public final class RemovedException extends Exception {
     private static final long serialVersionUID = 1;
 

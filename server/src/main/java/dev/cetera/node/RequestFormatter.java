@@ -11,14 +11,14 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import java.util.List;
 
-/// How the log shows requests: with their keys, and without values, passwords and tokens.
+/// Formats requests for the log. Keys are included; values, passwords and tokens are not.
 public final class RequestFormatter {
-    /// A request may be as large as a megabyte; nobody reads more of it than this.
+    /// Limits the logged text, because a request can be as large as a megabyte.
     private static final int MAX_CHARS = 1_024;
 
     private RequestFormatter() {}
 
-    /// What a client asks of keys; empty for all other requests.
+    /// Formats a key-value request. Returns an empty string for any other request.
     public static String shown(Message request) {
         return cut(
                 switch (request) {
@@ -114,7 +114,7 @@ public final class RequestFormatter {
         return bytes.isEmpty() ? "" : name + ":\"" + TextFormat.escapeBytes(bytes) + "\" ";
     }
 
-    /// No more of it than anybody reads.
+    /// Truncates text that is too long for the log.
     public static String cut(String text) {
         return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "...";
     }

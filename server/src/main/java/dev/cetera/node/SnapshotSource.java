@@ -4,16 +4,17 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// One consistent image of the backend file, to be read once from front to back. Confined to whoever it was
-/// answered to; [#read] may block on the disk, so it is called on a thread that may.
+/// A consistent image of the backend file, read once from start to end. Confined to its receiver. [#read] may block on
+/// the disk, so call it only on a thread that may block.
 public interface SnapshotSource extends Closeable {
-    /// Bytes of the whole image, fixed from the start.
+    /// Returns the size of the image in bytes, which never changes.
     long size();
 
-    /// Reads some bytes (at least one while any remain and `into` has room), or answers -1 at the end.
+    /// Reads bytes and returns their number, or -1 at the end. Reads at least one byte if any remain and `into` has
+    /// space.
     int read(ByteBuffer into) throws IOException;
 
-    /// Lets go of the image. Idempotent.
+    /// Releases the image. Idempotent.
     @Override
     void close() throws IOException;
 }

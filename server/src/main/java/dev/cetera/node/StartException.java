@@ -2,8 +2,8 @@ package dev.cetera.node;
 
 import java.io.IOException;
 
-/// Why a member can't start. The message is etcd's where etcd has one, and complete: it is all that the person
-/// who started it gets to see.
+/// Reports why a member cannot start. The message matches etcd's where etcd has one. It must be self-contained, because
+/// the operator sees nothing else.
 public final class StartException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -3,26 +3,25 @@ package dev.cetera.node;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
-/// The key-values of an answer that is too long to be held in memory: read piece by piece, as of one moment,
-/// by whoever has room for the next one. It holds the database open as it was at that moment, or a share of the
-/// heap, until all has been read or it is closed.
+/// The key-values of a response too large to hold in memory, read in chunks from one consistent view as the consumer
+/// becomes ready. It holds a read transaction or a share of the heap until it is fully read or closed.
 ///
-/// Shared: any thread may call any method, but pieces are asked for one after the other.
+/// Thread-safe, but chunks must be requested one at a time.
 public interface StreamedRange extends AutoCloseable {
-    /// How many there are.
+    /// Returns the total number of key-values.
     long number();
 
-    /// The sum of [KeyValue#listedBytes] over all of them.
+    /// Returns the sum of [KeyValue#listedBytes] over all key-values.
     long bytes();
 
-    /// Reads the next ones where long work is done: as many as it takes to come to a number of bytes, one at
-    /// least. Empty after the last one, once this is closed, and when reading has taken too long in all.
+    /// Reads the next chunk on a worker: enough key-values to reach `bytes`, and at least one. The chunk is empty
+    /// at the end, after [#close], and once the total read time has exceeded its limit.
     void next(long bytes, Callback<List<KeyValue>> callback);
 
-    /// Reads all of them at once, on the caller's thread.
+    /// Reads all key-values at once on the calling thread.
     void all(Callback<List<KeyValue>> callback);
 
-    /// What has not been read is not wanted.
+    /// Discards the unread key-values.
     @Override
     void close();
 }

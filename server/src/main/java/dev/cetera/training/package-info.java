@@ -1,6 +1,7 @@
-/// The clients of a rehearsal. Once after a build the program is started and kept busy, for the JVM to note
-/// what a start needs and which code is hot; `bin/jvm.sh` runs it, and keeps the notes as an AOT cache.
-/// Nothing here runs in a member that serves.
+/// The client load for the AOT training run.
+///
+/// Once after a build, `bin/jvm.sh` starts a member and runs [TrainingLoad] against it. The JVM records the classes
+/// that startup needs and the hot methods in an AOT cache. Nothing here runs in a production member.
 @NullMarked
 package dev.cetera.training;
 

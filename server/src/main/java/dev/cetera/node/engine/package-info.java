@@ -1,3 +1,10 @@
+/// Wires a member's four [Loops]: raft, the WAL, the state machine and the backend.
+///
+/// Start at [Engine]. [RaftEffects], [WalEffects], [ApplyEffects] and [CommitEffects] pass each loop's output on to the
+/// others.
+///
+/// The engine has no thread or clock of its own. [dev.cetera.node.runtime.MemberRuntime] gives each loop a thread,
+/// while the simulator steps the same loops in an order derived from a seed.
 @NullMarked
 package dev.cetera.node.engine;
 

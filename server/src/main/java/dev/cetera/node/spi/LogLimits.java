@@ -1,20 +1,17 @@
 package dev.cetera.node.spi;
 
-/// How much of raft's log a member keeps in memory, and of what comes of it; and how much it sends in one message.
-/// Immutable.
+/// Limits on the memory that the raft log and its pending writes use, and on the size of append messages. Immutable.
 ///
-/// @param catchUpEntries most entries that stay behind a snapshot, for members that lag a little
-/// @param catchUpBytes   most bytes of data in them
-/// @param snapshotBytes  of data, after which a snapshot is made however few entries it is; with the above it
-///                       bounds what the log takes
-/// @param mostHeldBytes  the log is held back for a member that takes a snapshot, and will need what comes
-///                       behind it; but not when it has grown to this: that member may need another snapshot,
-///                       this one must not run out of memory
-/// @param appendBytes    of entries in one message to another member; one entry may be larger
-/// @param unwrittenBytes of entries on their way to the disk, beyond which no more are taken from the leader. It
-///                       sends more for every heartbeat that is answered, whether the disk keeps up or not
-/// @param pendingBytes   of changes on their way to the backend file, beyond which nothing that brings more is
-///                       taken from anybody
+/// @param catchUpEntries the maximum number of entries kept after a snapshot for slightly lagging members
+/// @param catchUpBytes the maximum bytes of data in those entries
+/// @param snapshotBytes the bytes of data that trigger a snapshot regardless of the entry count; together with the
+///     catch-up limits, this bounds the log's memory
+/// @param mostHeldBytes the maximum size of the log while it is retained for a member that is receiving a snapshot.
+///     Beyond it, that member may need another snapshot, but this one does not run out of memory
+/// @param appendBytes the maximum bytes of entries in one message; a single entry may exceed it
+/// @param unwrittenBytes the bytes of entries waiting for the WAL above which no more are accepted from the leader,
+///     which sends more after every heartbeat response whether or not the disk keeps up
+/// @param pendingBytes the bytes of changes waiting for the backend above which nothing that adds to them is accepted
 public record LogLimits(
         long catchUpEntries,
         long catchUpBytes,
@@ -23,12 +20,12 @@ public record LogLimits(
         long appendBytes,
         long unwrittenBytes,
         long pendingBytes) {
-    /// What suits this JVM.
+    /// The limits for this JVM's maximum heap.
     public static final LogLimits DEFAULTS = forHeap(Runtime.getRuntime().maxMemory());
 
-    /// As many entries as etcd keeps, and messages as large as etcd's. In a container the heap may be some 100 MiB:
-    /// there each limit in bytes is a share of it, such that the log, held back for another member, and the ring of
-    /// events leave more than half to all else.
+    /// Returns etcd's entry count and message size, with each byte limit capped at a share of the heap. A
+    /// container's heap may be only about 100 MiB; the retained log and the event ring must leave more than half of
+    /// it free.
     static LogLimits forHeap(long heapBytes) {
         return new LogLimits(
                 5_000,

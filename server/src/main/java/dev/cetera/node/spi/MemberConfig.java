@@ -7,25 +7,25 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a member is set to, already checked for form.
+/// A member's settings, already syntactically validated. Immutable.
 ///
-/// @param dataDir             holds `member/snap` and `member/wal`
-/// @param walDir              instead of `member/wal`, null for that
-/// @param clientUrls          advertised to clients
-/// @param peerUrls            advertised to the other members
-/// @param initialCluster      `name=url,name=url`; only read when the member is new
-/// @param clusterToken        goes into the ids of a new cluster
-/// @param tickMillis          length of a tick, which is a heartbeat interval
-/// @param electionTicks       ticks without a leader before an election
-/// @param fastForwardElection whether the first election comes at once, where nobody else could be leading
-/// @param snapshotCount       entries applied between two snapshots; 0 becomes the default of 100,000
-/// @param maxSnapshots        files kept, 0 for all
-/// @param maxWals             files kept, 0 for all
-/// @param quotaBytes          of the backend; 0 for the default of 2 GiB, negative for none
-/// @param maxRequestBytes     of one proposal
-/// @param clustering          how it takes part in its cluster
-/// @param retention           how much of the keys' history a leader keeps
-/// @param shrinking           when the backend file gets shorter by itself
+/// @param dataDir the directory that holds `member/snap` and `member/wal`
+/// @param walDir a replacement for `member/wal`, or null
+/// @param clientUrls the URLs advertised to clients
+/// @param peerUrls the URLs advertised to other members
+/// @param initialCluster `name=url,name=url`; read only by a new member
+/// @param clusterToken an input to the IDs of a new cluster
+/// @param tickMillis the length of a tick, which is the heartbeat interval
+/// @param electionTicks the ticks without a leader before an election
+/// @param fastForwardElection whether to hold the first election at once if no other member could be the leader
+/// @param snapshotCount the entries applied between snapshots; 0 for the default of 100,000
+/// @param maxSnapshots the number of snapshot files to keep; 0 for all
+/// @param maxWals the number of WAL files to keep; 0 for all
+/// @param quotaBytes the backend quota; 0 for the default of 2 GiB, negative for none
+/// @param maxRequestBytes the maximum size of one proposal
+/// @param clustering how the member takes part in its cluster
+/// @param retention how much key history the leader keeps
+/// @param shrinking when the backend file shrinks automatically
 public record MemberConfig(
         String name,
         Path dataDir,
@@ -45,10 +45,10 @@ public record MemberConfig(
         Clustering clustering,
         Retention retention,
         ShrinkPolicy shrinking) {
-    /// What etcd takes for a quota of 0.
+    /// etcd's default, used when the quota is 0.
     static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
-    /// What etcd takes for a snapshot count of 0.
+    /// etcd's default, used when the snapshot count is 0.
     private static final long DEFAULT_SNAPSHOT_COUNT = 100_000;
 
     public MemberConfig {
@@ -57,7 +57,7 @@ public record MemberConfig(
         peerUrls = List.copyOf(peerUrls);
     }
 
-    /// Takes part in its cluster by the defaults, keeps all history, and a file as long as it was.
+    /// Creates a configuration with default clustering, no auto-compaction and no automatic shrinking.
     public MemberConfig(
             String name,
             Path dataDir,
@@ -149,17 +149,17 @@ public record MemberConfig(
         return 1_000_000L * tickMillis * electionTicks;
     }
 
-    /// How long a client waits for its proposal or read: five seconds and two elections.
+    /// Returns the timeout of a proposal or read: five seconds plus two election timeouts.
     public long requestTimeoutNanos() {
         return 5_000_000_000L + 2 * electionNanos();
     }
 
-    /// The quota in force; [Long#MAX_VALUE] for none.
+    /// Returns the enforced quota, or [Long#MAX_VALUE] if there is none.
     public long effectiveQuotaBytes() {
         return quotaBytes < 0 ? Long.MAX_VALUE : shownQuotaBytes();
     }
 
-    /// The quota as etcd's metric has it: negative for none.
+    /// Returns the quota as etcd's metric reports it: negative if there is none.
     public long shownQuotaBytes() {
         return quotaBytes == 0 ? DEFAULT_QUOTA_BYTES : quotaBytes;
     }

@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/// What the owner of an [dev.cetera.node.engine.Engine] brings: everything that is not deterministic, and whom to tell.
-/// Immutable: each change makes another one.
+/// The dependencies that an [dev.cetera.node.engine.Engine] gets from its owner: all sources of nondeterminism and the
+/// lifecycle callbacks. Immutable; each `with` method returns a copy.
 public final class NodeEnvironment {
     private final TimeSource time;
     private final RaftTransport transport;
@@ -40,12 +40,13 @@ public final class NodeEnvironment {
         this.fatal = fatal;
     }
 
-    /// Of a member that tells nobody anything but its failure; what follows a read is run by whoever frees it.
+    /// Creates an environment that reports only fatal errors and continues each read on the thread that unblocks
+    /// it.
     ///
-    /// @param transport  to the other members
-    /// @param peerClient to ask them
-    /// @param seed  of the election timeouts
-    /// @param fatal told once, when the member can't go on; it must stop at once
+    /// @param transport carries raft messages to other members
+    /// @param peerClient sends all other peer requests
+    /// @param seed seeds the election timeouts
+    /// @param fatal called once if the member cannot continue; the owner must stop it at once
     public static NodeEnvironment of(
             TimeSource time, RaftTransport transport, PeerClient peerClient, long seed, Consumer<Throwable> fatal) {
         return new NodeEnvironment(time, transport, peerClient, seed, fatal);
@@ -68,58 +69,61 @@ public final class NodeEnvironment {
         return other;
     }
 
-    /// How the log is cut.
+    /// Sets how the WAL is split into segments.
     public NodeEnvironment withWalOptions(WalOptions options) {
         return with(other -> other.walOptions = options);
     }
 
-    /// How much of the log stays in memory.
+    /// Sets how much of the raft log stays in memory.
     public NodeEnvironment withLogLimits(LogLimits limits) {
         return with(other -> other.logLimits = limits);
     }
 
-    /// Of what is worked on at a time.
+    /// Sets the limits on work in flight.
     public NodeEnvironment withSizes(NodeLimits some) {
         return with(other -> other.nodeLimits = some);
     }
 
-    /// Those that clients hold.
+    /// Sets the provider of client auth tokens.
     public NodeEnvironment withTokens(TokenProvider some) {
         return with(other -> other.tokenProvider = some);
     }
 
-    /// Of passwords.
+    /// Sets the password hasher.
     public NodeEnvironment withHashing(PasswordHasher way) {
         return with(other -> other.passwordHasher = way);
     }
 
-    /// Told what happens.
+    /// Sets the metrics listener.
     public NodeEnvironment withMeters(NodeMetrics some) {
         return with(other -> other.nodeMetrics = some);
     }
 
-    /// Gives a URL with its host's name resolved to an address; the same URL where the host is one, or can't be
-    /// resolved. May block; only called by [dev.cetera.node.engine.Engine#open].
+    /// Sets the function that replaces a URL's host name with its address. It returns the URL unchanged if the host
+    /// is already an address or cannot be resolved. It may block, and only [dev.cetera.node.engine.Engine#open]
+    /// calls it.
     public NodeEnvironment withResolve(UnaryOperator<String> way) {
         return with(other -> other.resolve = way);
     }
 
-    /// Runs what follows a linearizable read: never called with more tasks than readers wait.
+    /// Sets the executor that continues linearizable reads. It never gets more tasks than there are waiting
+    /// readers.
     public NodeEnvironment withReading(Executor readers) {
         return with(other -> other.reading = readers);
     }
 
-    /// Brings the next [dev.cetera.node.engine.Engine#compactMore] after a pause.
+    /// Sets the hook that schedules the next [dev.cetera.node.engine.Engine#compactMore] after a pause.
     public NodeEnvironment withContinueSoon(Runnable asked) {
         return with(other -> other.continueSoon = asked);
     }
 
-    /// Told once, when this member's attributes are known to the cluster and it may serve.
+    /// Sets the callback that runs once, when this member's attributes are published and it may serve clients.
     public NodeEnvironment withPublished(Runnable told) {
         return with(other -> other.published = told);
     }
 
-    /// Told once, when this member was removed from the cluster for good: it must stop, in good order.
+    /// Sets the callback that runs once if this member is permanently removed. The owner must then stop it
+    /// gracefully.
     public NodeEnvironment withRemoved(Runnable told) {
         return with(other -> other.removed = told);
     }

@@ -1,8 +1,9 @@
 package dev.cetera.node.spi;
 
-/// What a member tells of its work as it happens; all else can be asked for. Called from the loops, so quick.
+/// Receives a member's events as they happen; all other metrics are polled. The loops call it from their own threads,
+/// so implementations must be thread-safe and fast.
 public interface NodeMetrics {
-    /// Nobody is interested.
+    /// Ignores all events.
     NodeMetrics NONE = new NodeMetrics() {};
 
     default void walSynced(long nanos) {}
@@ -12,14 +13,14 @@ public interface NodeMetrics {
     /// A snapshot file was encoded and written.
     default void snapshotSaved(long encodingNanos, long nanos) {}
 
-    /// A database of another member was received and is on disk.
+    /// A database snapshot from another member was received and synced to disk.
     default void databaseReceived(long syncNanos, long nanos) {}
 
     default void defragmented(long nanos) {}
 
     default void hashed(long nanos) {}
 
-    /// The keys alone, up to a revision.
+    /// The keys were hashed up to a revision.
     default void hashedKeys(long nanos) {}
 
     /// A request of the v2 API was applied.
@@ -31,13 +32,13 @@ public interface NodeMetrics {
     /// A client's transaction was read.
     default void transacted(int ranges) {}
 
-    /// A request took so long that there is a line about it.
+    /// A request was logged as slow.
     default void requestSlow() {}
 
-    /// What a compaction forgets was left out of the index.
+    /// A compaction removed old revisions from the in-memory index.
     default void indexCompacted(long nanos) {}
 
-    /// One piece of a compaction went through the backend file.
+    /// One batch of a backend compaction finished.
     default void compactionPaused(long nanos) {}
 
     /// A compaction of the backend file ended.
@@ -49,13 +50,13 @@ public interface NodeMetrics {
 
     default void leaseExpired() {}
 
-    /// A leader's heartbeat left later than it should.
+    /// The leader sent a heartbeat late.
     default void heartbeatLate() {}
 
-    /// A snapshot of another member begins to replace the state here, or did.
+    /// The installation of a snapshot from another member started or finished.
     default void installing(boolean underWay) {}
 
-    /// A round of [dev.cetera.node.raft.LinearizableReads] took too long or got no answer in time.
+    /// A read index round of [dev.cetera.node.raft.LinearizableReads] was slow or timed out.
     default void readIndexSlow() {}
 
     default void readIndexFailed() {}

@@ -3,8 +3,8 @@ package dev.cetera.node.spi;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.raft.Message;
 
-/// What a follower needs that is too far behind for the log.
+/// A snapshot for a follower that is too far behind to catch up from the log.
 ///
-/// @param message  complete: its snapshot holds the legacy tree and the position of `database`
-/// @param database the backend file at that position; whoever takes this record closes it
+/// @param message the complete message; its snapshot holds the v2 store and the log position of `database`
+/// @param database the backend file at that position; the receiver of this record must close it
 public record OutgoingSnapshot(Message.InstallSnapshot message, SnapshotSource database) {}

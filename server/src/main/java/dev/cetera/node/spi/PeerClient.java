@@ -9,11 +9,10 @@ import dev.cetera.node.bootstrap.Bootstrap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Questions to other members beside raft's messages. Each is asked at the member's peer URLs in order until
-/// one answers, and fails with a [PeerException] (text for the log) when none does. Nothing blocks; every
-/// future completes within a bounded time, from any thread.
+/// Sends peer requests other than raft messages. Each request tries the member's peer URLs in order until one responds,
+/// and fails with a [PeerException] if none does.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe. No method blocks, and every future completes within a bounded time, on any thread.
 public interface PeerClient {
     /// What a member says of itself.
     ///
@@ -61,22 +60,22 @@ public interface PeerClient {
 
     CompletableFuture<Versions> versions(Member member);
 
-    /// Asked before this member has an identity of its own.
+    /// Fetches the cluster's ID and members. Called before this member has an ID of its own.
     CompletableFuture<ClusterView> members(String peerUrl);
 
-    /// Renews a lease with the leader: the seconds until it ends, 0 for a lease that there is not.
+    /// Renews a lease on the leader. The result is the remaining TTL in seconds, or 0 if the lease does not exist.
     CompletableFuture<Long> renew(Member leader, long lease);
 
-    /// What the leader knows of a lease: TTL -1 for a lease that there is not.
+    /// Fetches a lease's remaining TTL from the leader. The TTL is -1 if the lease does not exist.
     CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request);
 
-    /// The hash of a member's keys, with the member's current revision in the header. Refusals are `COMPACTED`
-    /// and `FUTURE_REVISION`.
+    /// Fetches the hash of a member's keys, with that member's current revision in the header. The member may
+    /// refuse with `COMPACTED` or `FUTURE_REVISION`.
     ///
-    /// @param revision 0 for the member's current one
+    /// @param revision the revision to hash up to, or 0 for the member's current revision
     CompletableFuture<HashKVResponse> hashKv(Member member, long revision);
 
-    /// Nobody to ask.
+    /// A client for a member without peers.
     PeerClient NONE = new PeerClient() {
         private <T> CompletableFuture<T> nobody() {
             return CompletableFuture.failedFuture(new PeerException("there is no other member"));

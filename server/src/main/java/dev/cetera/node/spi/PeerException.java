@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/// Another member could not be asked, or gave an answer that is none. The message is for the log.
+/// Signals that a request to another member failed or got an invalid response. The message is meant for the log.
 public final class PeerException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -20,13 +20,13 @@ public final class PeerException extends IOException {
         refusal = null;
     }
 
-    /// @param refusal what the member said, null when that is none of ours
+    /// @param refusal the error that the member returned, or null if it is not a known one
     public PeerException(String message, @Nullable Refusal refusal) {
         super(message);
         this.refusal = refusal;
     }
 
-    /// What a question failed with, as its future tells it.
+    /// Converts the failure of a peer request's future to a `PeerException`.
     public static PeerException of(Throwable thrown) {
         var cause = thrown instanceof CompletionException wrapped && wrapped.getCause() != null
                 ? wrapped.getCause()
@@ -34,7 +34,7 @@ public final class PeerException extends IOException {
         return cause instanceof PeerException failure ? failure : new PeerException(cause.toString(), cause);
     }
 
-    /// Why the member that was asked said no; null when it did not come to that.
+    /// Returns the error that the member responded with, or null if there was no such response.
     public @Nullable Refusal refusal() {
         return refusal;
     }

@@ -6,45 +6,46 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// What a [RaftTransport] delivers to a member. Shared: any thread; nothing blocks but what says so.
+/// Receives what a [RaftTransport] delivers to a member. Thread-safe. Methods do not block unless they say so.
 public interface RaftReceiver {
     long memberId();
 
     long clusterId();
 
-    /// As of the last applied entry: who may speak, and who was removed.
+    /// Returns the current and removed members as of the last applied entry.
     Membership membership();
 
-    /// A message from another member, well-formed by its codec. False when it was not taken: the queue is
-    /// full, or the message makes no sense here (for somebody else, from a removed member). Raft copes with
-    /// the loss.
+    /// Accepts a well-formed message from another member. Returns false if it was dropped because the queue is full
+    /// or the message does not belong here (it is for another member, or from a removed one). Raft tolerates the
+    /// loss.
     boolean receive(Message message);
 
-    /// A message to `member` was lost, or it can't be reached.
+    /// Reports that `member` is unreachable or that a message to it was lost.
     void unreachable(long member);
 
-    /// How [RaftTransport#sendSnapshot] went.
+    /// Reports the outcome of [RaftTransport#sendSnapshot].
     void snapshotDelivered(long member, boolean arrived);
 
-    /// A database begins to arrive. May block on the disk, as may the inlet.
+    /// Starts receiving a database snapshot. This method and the returned sink may block on the disk.
     ///
-    /// @throws IOException when there is no room or the disk fails; the member goes on
+    /// @throws IOException if there is no capacity or the disk fails; the member keeps running
     SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException;
 
-    /// Another member says that this one was removed for good: the member stops.
+    /// Stops this member because another member reports that it was permanently removed.
     void removed();
 
-    /// Where the bytes of one arriving database go. Confined to one thread at a time.
+    /// The destination of one incoming database snapshot. Confined to one thread at a time.
     interface SnapshotSink extends Closeable {
         void write(ByteBuffer piece) throws IOException;
 
-        /// All bytes were written: verifies the file, makes it durable under its final name and hands the
-        /// message to raft. Only after this may the sender be told that it arrived.
+        /// Verifies the fully written file, makes it durable under its final name and passes the message to
+        /// raft. The transport must not acknowledge the snapshot before this returns.
         ///
-        /// @throws IOException when the file is no backend at that position, with the reason for the sender
+        /// @throws IOException if the file is not a backend at the announced position; the message is meant for
+        ///     the sender
         void finish() throws IOException;
 
-        /// Gives up what was not finished. Idempotent.
+        /// Discards the snapshot unless it was finished. Idempotent.
         @Override
         void close() throws IOException;
     }

@@ -6,30 +6,30 @@ import dev.cetera.raft.Message;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// The way to the other members. Messages may be lost, raft sends them again; so a link drops what it can't
-/// deliver soon instead of making the caller wait, and reports it through [RaftReceiver#unreachable].
+/// Sends raft messages to other members. Raft retransmits lost messages, so a transport drops what it cannot deliver
+/// promptly and reports the loss through [RaftReceiver#unreachable].
 ///
-/// Shared: any thread may call any method, and none ever blocks.
+/// Thread-safe. No method blocks.
 public interface RaftTransport {
-    /// Passes on raft's messages, in order for one member as far as one channel carries them. Never holds an
-    /// [Message.InstallSnapshot]: those go by [#sendSnapshot].
+    /// Sends messages. Those for one member stay in order if they share a channel. The list never contains a
+    /// [Message.InstallSnapshot]; those go through [#sendSnapshot].
     void send(List<Message> messages);
 
-    /// Passes on a database and the message that announces it, and reports how that went by
-    /// [RaftReceiver#snapshotDelivered], exactly once. The link closes the source.
+    /// Sends a database snapshot with its message, and reports the outcome exactly once through
+    /// [RaftReceiver#snapshotDelivered]. The transport closes the source.
     void sendSnapshot(OutgoingSnapshot snapshot);
 
-    /// Who the members are now: connections are opened to new ones, closed to removed ones, moved where URLs
-    /// have changed.
+    /// Updates the membership: connects to new members, disconnects from removed ones and follows changed URLs.
     void members(Membership now);
 
-    /// Members that this one is not told of by its own log yet; it must be able to answer them.
+    /// Adds members that are not yet in this member's log, so that it can respond to them.
     void remotes(List<Member> others);
 
-    /// Since when `member` can be reached without a break, as [dev.cetera.loop.TimeSource#nanos]; empty when it can't.
+    /// Returns the [dev.cetera.loop.TimeSource#nanos] time since which `member` has been continuously reachable, or
+    /// empty if it is unreachable.
     OptionalLong activeSince(long member);
 
-    /// Of a member that is alone and stays alone.
+    /// A transport for a member that never has peers.
     RaftTransport NONE = new RaftTransport() {
         @Override
         public void send(List<Message> messages) {

@@ -1,3 +1,9 @@
+/// The configuration and services that a member is given by its owner.
+///
+/// Start at [NodeEnvironment], which holds every source of nondeterminism so that the simulator can replace it, and
+/// [MemberConfig]. Raft messages leave through [RaftTransport] and arrive through [RaftReceiver]; [PeerClient] sends
+/// all other peer requests. The member's loops call the transport, the peer client and [NodeMetrics] directly, so
+/// implementations must not block.
 @NullMarked
 package dev.cetera.node.spi;
 

@@ -1,9 +1,11 @@
-/// When a leader compacts of its own accord, and how far.
+/// The work that a member does without a client request.
 ///
-/// A [dev.cetera.node.task.Compactor] only decides: it is shown the time and the current revision, and says to which
-/// revision history is to be forgotten now. It has no thread and no clock; `node` asks it at every tick, proposes what
-/// it says and reports how that went. [dev.cetera.node.task.PeriodicCompactor] keeps a span of time,
-/// [dev.cetera.node.task.RevisionCompactor] a number of revisions.
+/// Start at [BackgroundTasks], which drives lease expiry, [AttributePublisher], [VersionMonitor], [AutoCompaction] and
+/// [V2KeyExpiry]. The tasks have no threads of their own and change replicated state only through proposals.
+///
+/// A [Compactor] is only a policy: given the time and the current revision, it returns the revision to compact to.
+/// [AutoCompaction] polls it on every tick, proposes the compaction and reports the result. [PeriodicCompactor] retains
+/// a period of time, [RevisionCompactor] a number of revisions.
 @NullMarked
 package dev.cetera.node.task;
 
