@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
-/// A member on the real disk with its watch service. Shared.
+/// A member on the real file system, together with its watch service. Thread-safe.
 final class DiskMember implements NodeFactory.Running {
     private static final Log LOG = Log.of("auth");
     private static final Log FILE_LOG = Log.of("pkg/fileutil");

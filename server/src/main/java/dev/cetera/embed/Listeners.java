@@ -20,8 +20,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Where a member listens and how that is guarded, as its configuration has it; what is odd about it is said
-/// in etcd's words. Confined to the thread that starts the member.
+/// Derives a member's listen addresses and their TLS settings from its configuration, and reports inconsistent settings
+/// with etcd's messages.
+///
+/// Confined to the thread that starts the member.
 final class Listeners {
     private static final Log LOG = Log.of("embed");
 

@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// The server program: reads its arguments, starts a member, and serves until a signal or a fatal error ends
-/// it. Confined to the main thread.
+/// The server program: parses the arguments, starts a member, and serves until a signal or a fatal error.
+///
+/// Confined to the main thread.
 public final class Main {
     static {
         // Before the first logger, which has all jars opened: a second processor has nothing else to do meanwhile.

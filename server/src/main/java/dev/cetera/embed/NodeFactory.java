@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Opens (or founds) a member and starts it. The ports are bound by then, and hold their connections.
+/// Opens or bootstraps a member and starts it. The ports are already bound at that point and hold incoming connections.
 @FunctionalInterface
 interface NodeFactory {
-    /// How a member gets to the others.
+    /// A member's means of reaching its peers.
     record PeerAccess(RaftTransport link, PeerClient peers) {}
 
     /// A member that has been started.

@@ -14,7 +14,7 @@ import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// What a member does and how it stands, on the metrics. Shared.
+/// Exports a member's events and state as Prometheus metrics. Thread-safe.
 record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     private static final RangeQuery NUMBER_OF_KEYS =
             RangeQuery.between(new byte[1], new byte[1]).countOnly();

@@ -3,7 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.metrics.PeerMetrics;
 import dev.cetera.peer.rafthttp.TransportMetrics;
 
-/// The traffic between members, on the metrics. Shared.
+/// Exports peer traffic as Prometheus metrics. Thread-safe.
 record PrometheusTransportMetrics(PeerMetrics metrics) implements TransportMetrics {
     @Override
     public void sent(long to, long bytes) {

@@ -10,9 +10,9 @@ import java.lang.invoke.MethodType;
 import java.util.Map;
 import java.util.function.IntConsumer;
 
-/// Takes the signals that end a server. The JVM's own shutdown hooks do not tell which signal came, but the
-/// log line and the end of the process do depend on it; `sun.misc.Signal` tells, and is reached by reflection
-/// because the compiler warns of naming it.
+/// Handles the signals that stop the server. The log message and the exit status depend on which signal arrived, and
+/// shutdown hooks do not reveal that. `sun.misc.Signal` does; it is accessed by reflection because a direct reference
+/// causes a compiler warning.
 final class Signals {
     static final int INTERRUPT = 2;
     static final int TERMINATE = 15;

@@ -19,8 +19,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Whoever started this program as a service and wants to know when it serves: systemd, by the socket that it
-/// names in the environment. Immutable.
+/// Notifies systemd that the server is ready, through the socket that systemd names in the environment. Immutable.
 final class SystemdNotifier {
     private static final Log LOG = Log.of("etcdmain");
     private static final String SOCKET = "NOTIFY_SOCKET";

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Runs the program once for the JVM to note what a start needs, on ports that are free and in a folder that
-/// is given. Says on standard output where it serves, uses itself, and ends when standard input does.
+/// Runs the server once, on free ports and in a given directory, so that the JVM can record an AOT cache. It prints its
+/// address to standard output, sends requests to itself, and exits when standard input closes.
 final class TrainingRun {
     /// What serves a thousand times sooner has failed.
     private static final long LIMIT_MILLIS = 120_000;

@@ -8,12 +8,11 @@ import java.util.function.Function;
 import java.util.logging.Formatter;
 import java.util.logging.LogRecord;
 
-/// `2026-11-22 09:30:01.000042 I | etcdserver: message`, in local time. A message of several lines becomes
-/// several lines, and so does the stack trace of what was thrown, each with the prefix. What is too long for a log
-/// is cut.
+/// Formats a record as `2026-11-22 09:30:01.000042 I | etcdserver: message`, in local time. Every line of a multi-line
+/// message or stack trace gets the prefix. Overlong text is truncated.
 ///
-/// systemd's journal has times of its own, and reads a level at the beginning of a line: `<6>etcdserver: message`.
-/// Immutable.
+/// The systemd journal adds its own timestamps and reads the level from the start of the line, so its format is
+/// `<6>etcdserver: message`. Immutable.
 final class LineFormat extends Formatter {
     /// What one record may fill, prefixes and all: a line break is one character to whoever chose the text, and a
     /// whole prefix here.

@@ -12,9 +12,8 @@ import java.util.logging.Formatter;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 
-/// Writes records on a thread of its own, "log", so that a slow terminal or a full pipe stalls nobody who
-/// logs. When the queue is full the record is dropped and counted; the next line that gets through says how
-/// many. Shared.
+/// Writes records on a dedicated "log" thread, so that a slow terminal or a full pipe never blocks the caller. When the
+/// queue is full, records are dropped, and their number is reported with the next line written. Thread-safe.
 final class LineWriter extends Handler {
     /// Enough for the burst of a start or an election; at a hundred bytes a line under a megabyte.
     private static final int QUEUE = 8192;

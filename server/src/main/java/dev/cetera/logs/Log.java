@@ -4,7 +4,8 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/// A package's logger with all of etcd's levels; the texts are complete, nothing in them is replaced. Shared.
+/// A package's logger with all of etcd's levels. Messages are logged verbatim, without parameter substitution.
+/// Thread-safe.
 public final class Log {
     /// Enough to know a name again.
     private static final int MAX_SHOWN = 128;

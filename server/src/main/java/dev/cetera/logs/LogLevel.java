@@ -4,8 +4,8 @@ import java.util.Locale;
 import java.util.logging.Level;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's levels beside those of java.util.logging. The latter's standard levels count as the next lower one
-/// of etcd.
+/// Maps etcd's log levels to those of `java.util.logging`. A standard level without an exact match counts as the next
+/// lower etcd level.
 public enum LogLevel {
     CRITICAL(1100, 'C', 2),
     ERROR(Level.SEVERE.intValue(), 'E', 3),

@@ -11,7 +11,7 @@ import java.util.logging.LogManager;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The process's log, installed once by a program that is a server. Shared.
+/// The process-wide log configuration, installed once by the server program. Thread-safe.
 public final class Logs {
     /// What the libraries below say, as their users and not etcd's would read it: only their own failures.
     private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
@@ -26,7 +26,7 @@ public final class Logs {
         this.writer = writer;
     }
 
-    /// Who reads the lines.
+    /// The consumer of the log output.
     public enum Reader {
         ANYBODY,
         /// systemd's journal.

@@ -1,9 +1,8 @@
 package dev.cetera.loop;
 
-/// A thread that sees to many things in one go: an event loop to all connections that have something to read,
-/// a [Loop] to all that has gathered. What each of them brings another thread to do is found by it together
-/// when it is woken once, at the end; woken for the first of them, it would be ready before the second and
-/// have to be woken again.
+/// A thread that handles work in batches, as an event loop does with readable connections and a [Loop] with its queue.
+/// Wake-ups of other threads are deferred to the end of the batch, so that each wakes once and finds all its work. A
+/// thread woken for the first item would finish before the second and need another wake-up.
 public interface BatchScope {
     /// Runs something on this thread, which is the caller's: when it has seen to what it has at hand, or
     /// earlier where that takes long.

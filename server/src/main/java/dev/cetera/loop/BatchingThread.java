@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// A thread that works in rounds, and says itself where one ends. What is put off waits until then, or until
-/// something is put off that comes a millisecond later. Dies with the JVM.
+/// A daemon thread that works in batches and marks the end of each itself. Deferred actions run at the end of the
+/// batch, or when another action is deferred a millisecond or more later.
 ///
-/// Shared: what is put off may run on any thread.
+/// Thread-safe: deferred actions may run on any thread.
 public final class BatchingThread extends Thread implements BatchScope {
     private static final long MOST_NANOS = 1_000_000;
 

@@ -1,7 +1,9 @@
 package dev.cetera.loop;
 
-/// A periodic task whose runs don't pile up: an executor makes up for those that a pause of the process kept
-/// it from, all at once, and this lets only the first of them through. Confined to the clock.
+/// A periodic task whose runs do not pile up. After a process pause, an executor performs all missed runs at once; this
+/// class lets only the first through.
+///
+/// Confined to the scheduler thread.
 public final class CoalescingTicker implements Runnable {
     private final Runnable task;
     private final TimeSource time;

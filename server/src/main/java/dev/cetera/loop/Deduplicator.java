@@ -5,10 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/// Remembers what was told before, so that what somebody else can cause at will is not told again and again.
-/// Bounded: the oldest is forgotten, and may be told once more.
+/// Remembers what was already reported, so that an event that a remote party can trigger at will is not logged
+/// repeatedly. The set is bounded: the oldest entry is evicted and may be reported again.
 ///
-/// Shared: one synchronized set.
+/// Thread-safe: uses one synchronized set.
 public final class Deduplicator {
     private static final class Bounded extends LinkedHashMap<String, Boolean> {
         private static final long serialVersionUID = 1;

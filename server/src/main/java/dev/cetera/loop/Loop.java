@@ -7,14 +7,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// An inbox and the one thread that works it off. Whatever has gathered while a batch was worked on is the
-/// next batch, which is all that group commit needs.
+/// A queue and the single thread that drains it. Everything enqueued while one batch is processed forms the next batch,
+/// which is all that group commit needs.
 ///
-/// The inbox itself has no bound: what clients can put into it is bounded by [dev.cetera.node.raft.PendingProposals]
-/// and [dev.cetera.node.raft.LinearizableReads], and all else answers work that was handed out before.
+/// The queue itself is unbounded. [dev.cetera.node.raft.PendingProposals] and [dev.cetera.node.raft.LinearizableReads]
+/// bound what clients can add, and everything else is the result of work dispatched earlier.
 ///
-/// Shared: any thread may [#offer]. The work runs on one thread only: the loop's own after [#start], or the
-/// caller's of [#turn] in a simulation, never both.
+/// Thread-safe: any thread may call [#offer]. The handler runs on one thread only: the loop's own after [#start], or
+/// the caller of [#turn] in a simulation, never both.
 public final class Loop<T> {
     /// The longest batch handed over at once; keeps one turn short enough for what waits behind it.
     private static final int MAX_BATCH = 8192;

@@ -4,10 +4,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The rest of one thread that others bring work to. It says that it rests and then looks for work once more;
-/// they bring work and then look whether it rests. So either sees the other, and no work is slept over.
+/// Parks a consumer thread without losing wake-ups. The consumer announces that it is parking and then checks for work
+/// again; producers add work and then check whether it is parked. At least one side therefore sees the other.
 ///
-/// Shared: one thread [#take]s it, any thread may end it.
+/// Thread-safe: one thread calls [#take], and any thread may wake it.
 public final class Parker {
     private final Runnable end = this::end;
 

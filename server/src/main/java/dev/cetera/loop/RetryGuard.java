@@ -2,9 +2,9 @@ package dev.cetera.loop;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Keeps an attempt from being repeated while it may still succeed.
+/// Prevents a retry while the previous attempt may still succeed.
 ///
-/// Shared: one atomic.
+/// Thread-safe: uses one atomic.
 public final class RetryGuard {
     private static final long NONE = Long.MIN_VALUE;
 

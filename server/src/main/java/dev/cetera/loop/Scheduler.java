@@ -5,7 +5,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// The thread that tells a member how time passes. Shared.
+/// The thread that runs a member's ticks and other timed tasks. Thread-safe.
 public final class Scheduler {
     private final ScheduledThreadPoolExecutor executor;
     private final Consumer<Throwable> fatal;

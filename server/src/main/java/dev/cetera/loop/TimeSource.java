@@ -1,6 +1,6 @@
 package dev.cetera.loop;
 
-/// The clocks of one member; handed in, so that a simulator can own them.
+/// A member's clocks, injected so that the simulator can control time.
 public interface TimeSource {
     /// Monotonic, in nanoseconds from an arbitrary origin.
     long nanos();

@@ -2,7 +2,7 @@ package dev.cetera.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// A number that only grows. Shared: any thread adds, without contention.
+/// A monotonically increasing metric. Thread-safe and contention-free.
 public final class Counter {
     private final LongAdder count = new LongAdder();
 

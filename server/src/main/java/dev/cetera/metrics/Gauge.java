@@ -2,7 +2,7 @@ package dev.cetera.metrics;
 
 import java.util.function.DoubleSupplier;
 
-/// A number that goes up and down: set by whoever knows it, or asked for when it is read. Shared.
+/// A metric that can go up and down. It is either set explicitly or computed when it is read. Thread-safe.
 public final class Gauge {
     private volatile DoubleSupplier source = () -> 0;
 

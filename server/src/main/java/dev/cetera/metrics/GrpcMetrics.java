@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// What is counted of RPCs, by method. All methods of a service are there from the start, at zero. Shared.
+/// Per-method RPC metrics. All methods of a service are exported from the start, at zero. Thread-safe.
 public final class GrpcMetrics {
     /// Clients write their version themselves; more than a few different ones are somebody's game.
     private static final int MAX_CLIENT_VERSIONS = 32;

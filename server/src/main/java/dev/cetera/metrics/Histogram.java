@@ -6,8 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
-/// How often something took how long, in buckets, most of which double. Shared: any thread observes, without
-/// contention.
+/// A distribution of durations over buckets, most of which double in size. Thread-safe and contention-free.
 public final class Histogram {
     private final double[] bounds;
     private final long[] boundNanos;

@@ -3,8 +3,8 @@ package dev.cetera.metrics;
 import dev.cetera.config.Release;
 import java.util.function.Supplier;
 
-/// Every family that a member has, by etcd's names. Whoever counts something takes the field of its group once
-/// and keeps it. Families that only exist with other members appear with them. Shared.
+/// Declares all of a member's metric families under etcd's names. Callers fetch their group's field once and keep it.
+/// Families that concern peers appear only when there are peers. Thread-safe.
 public final class Metrics {
     private final Registry registry = new Registry();
 

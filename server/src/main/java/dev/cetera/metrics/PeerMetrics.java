@@ -3,8 +3,8 @@ package dev.cetera.metrics;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What goes to and comes from other members, by etcd's names. The label is the other member's id; whoever can
-/// reach the peer port can claim any, so beyond a number of them all share one. Shared.
+/// Peer traffic metrics under etcd's names, labeled by peer ID. Anyone who can reach the peer port can claim any ID, so
+/// IDs beyond a limit share one label. Thread-safe.
 public final class PeerMetrics {
     /// More than a cluster ever has members, with those it had.
     private static final int MAX_MEMBERS = 64;

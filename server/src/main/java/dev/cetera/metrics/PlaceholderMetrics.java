@@ -2,8 +2,8 @@ package dev.cetera.metrics;
 
 import java.util.List;
 
-/// Families that an etcd server always shows although the part behind them is another program or the v2 API.
-/// Dashboards that ask for them find them at zero.
+/// Metric families that an etcd server always exports although they belong to another program or to the v2 API. They
+/// are exported as zero for dashboards that query them.
 final class PlaceholderMetrics {
     private PlaceholderMetrics() {}
 

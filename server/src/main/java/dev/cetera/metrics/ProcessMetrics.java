@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The process and its JVM. What only Linux tells is NaN elsewhere.
+/// Metrics of the process and the JVM. Values that only Linux provides are NaN elsewhere.
 final class ProcessMetrics {
     private static final Path STATUS = Path.of("/proc/self/status");
 

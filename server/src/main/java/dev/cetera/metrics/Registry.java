@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
-/// Families of metrics by name, and their text form (Prometheus 0.0.4). An instance belongs to one member;
-/// nothing is static. Shared; guarded by itself.
+/// Holds metric families by name and renders them in the Prometheus text format 0.0.4. Each member has its own
+/// instance; there is no static state. Guarded by its own lock.
 public final class Registry {
     private enum Type {
         COUNTER,

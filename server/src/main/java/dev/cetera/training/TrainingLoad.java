@@ -22,9 +22,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Clients that keep a rehearsing member busy for some seconds, by gRPC: what the JVM notes of the hot code is
-/// what it later compiles by. In a process of its own, or it would note the clients' way through the same
-/// libraries, too.
+/// Sends gRPC load to a member for a few seconds during the AOT training run, so that the JVM records the profiles that
+/// later guide compilation. It runs in a separate process, because otherwise the client's paths through the same
+/// libraries would be recorded too.
 final class TrainingLoad {
     private static final long NANOS = TimeUnit.SECONDS.toNanos(6);
     private static final int CLIENTS = 50;

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// A real member, alone in its cluster, on free ports of this machine.
+/// A real single-member cluster on free local ports.
 public final class RunningMember implements AutoCloseable {
     private final Cetera cetera;
     private final ManagedChannel channel;

@@ -7,7 +7,7 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/// What is logged under one name while this is open. Shared.
+/// Captures the messages of one logger until it is closed. Thread-safe.
 public final class LogLines extends Handler implements AutoCloseable {
     public final List<String> lines = new CopyOnWriteArrayList<>();
     private final Logger logger;

@@ -62,8 +62,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/// A member that is a map: enough of one to try the services and pages on. Everything answers on a thread of
-/// its own, as a real member would. Guarded by itself.
+/// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
+/// thread. Guarded by its own lock.
 public final class FakeNode implements Node, AutoCloseable {
     private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 

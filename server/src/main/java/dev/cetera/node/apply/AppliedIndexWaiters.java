@@ -7,10 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// Waits until this member has applied an entry: the last one that was committed when somebody asked, or the one
-/// that a token names.
+/// Tracks callers that wait for this member to apply an index: the commit index at the time of a request, or the index
+/// in an auth token.
 ///
-/// Guarded by its own lock; answers are given outside of it.
+/// Guarded by its own lock; callbacks run outside it.
 public final class AppliedIndexWaiters {
     /// As long as etcd lets another member wait.
     private static final long TIMEOUT_NANOS = 1_000_000_000;

@@ -28,8 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Applies committed entries to the state machine, one after the other, and answers the clients that wait for
-/// them.
+/// Applies committed entries to the state machine in order and completes the requests that wait for them.
 ///
 /// Confined to the "apply" loop, except [#appliedIndex].
 public final class Applier implements Loop.Work<Applier.Task> {
@@ -42,10 +41,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// The log goes on from a snapshot of another member: it replaces all state.
         record Install(Snapshot snapshot) implements Task {}
 
-        /// A snapshot for another member waits in [PendingSnapshots], or the one before it is made.
+        /// Signals that a snapshot for another member is queued in [PendingSnapshots], or that the previous one
+        /// has been created.
         record CreateSnapshot() implements Task {}
 
-        /// The committer has been at work, or there was more to do the last time: memory may be freed.
+        /// Signals that memory may be freed, because the committer has made progress or the previous pass left
+        /// work.
         record ReleaseMemory() implements Task {}
     }
 

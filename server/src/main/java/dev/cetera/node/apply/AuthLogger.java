@@ -6,7 +6,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.mvcc.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/// The lines about users and roles, as etcd writes them; never a password.
+/// Logs changes to users and roles with etcd's messages. Never logs a password.
 final class AuthLogger {
     private static final Log LOG = Log.of("auth");
 

@@ -23,11 +23,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Writes to the backend file behind the applier's back: what has gathered, compactions piece by piece, and
-/// the snapshots that let the log be cut. It also keeps the log's next segment ready and deletes files that
-/// are no longer needed.
+/// Writes to the backend file asynchronously from the applier: batched changes, incremental compactions, and the
+/// snapshots that allow log truncation. It also preallocates the next WAL segment and purges obsolete files.
 ///
-/// An error is thrown and ends the member.
+/// An error is thrown and is fatal to the member.
 ///
 /// Confined to the "bolt" loop, except [#waitsForRoom].
 public final class Committer implements Loop.Work<Committer.Task> {

@@ -7,7 +7,7 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import org.jspecify.annotations.Nullable;
 
-/// Says what has become of the members and the version of the cluster, in etcd's words. Immutable.
+/// Logs changes to the membership and the cluster version with etcd's messages. Immutable.
 public final class MembershipLogger {
     private static final Log LOG = Log.of("etcdserver/membership");
     private static final Log API_LOG = Log.of("etcdserver/api");

@@ -4,12 +4,11 @@ import dev.cetera.logs.Log;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Ends a member that was removed from its cluster: it learns so from its own log, and then stays for a
-/// second, so that what it has to say gets out, and longer while it still leads, for those who stay must learn
-/// that the removal is committed; or from another member, because it was not there when it
-/// happened.
+/// Stops a member that was removed from its cluster. A member that learns of the removal from its own log keeps running
+/// for one second to flush its messages, and longer while it is the leader, because the remaining members must learn
+/// that the removal is committed. A member that was offline at the time learns of it from a peer.
 ///
-/// Shared: atomics.
+/// Thread-safe: uses atomics.
 public final class RemovalHandler {
     private static final long LINGER_NANOS = 1_000_000_000;
 

@@ -21,7 +21,7 @@ import java.io.IOException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The lines about requests that took long or were refused when applied, as operators of etcd look for them.
+/// Logs requests that were slow or failed when applied, with the messages that etcd operators search for.
 public final class SlowRequestLogger {
     /// Etcd's measure of what is worth a line.
     private static final long WARN_NANOS = 100_000_000;

@@ -10,11 +10,11 @@ import dev.cetera.snap.Snapshots;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Puts what another member has sent in the place of this member's state, in etcd's order and words.
+/// Replaces this member's state with a received snapshot, following etcd's order of steps and log messages.
 ///
-/// By now the snapshot and its record are in the log, and the database is durable under a name of its own.
-/// Whatever fails from here on, a restart finds all of that and puts the database in its place
-/// ([dev.cetera.node.bootstrap.BackendRecovery]). Until the rename is durable nothing that readers see has changed.
+/// At this point the snapshot and its WAL record are saved, and the database is durable under its own name. If a later
+/// step fails, [dev.cetera.node.bootstrap.BackendRecovery] finishes the installation on restart. Readers see no change
+/// until the rename is durable.
 ///
 /// Confined to the "apply" loop.
 public final class SnapshotInstaller {

@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the backend that goes with the snapshot that a member starts from. It must hold at least what the
-/// snapshot covers, for the log begins there. A database that came with the snapshot and was not yet put in
-/// its place is put there now.
+/// Finds the backend that matches the snapshot from which a member restarts. It must contain at least what the snapshot
+/// covers, because the log starts there. If a database arrived with the snapshot but was not yet installed, it is
+/// installed now.
 final class BackendRecovery {
     private static final Log LOG = Log.of("etcdserver");
 

@@ -43,8 +43,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Opens a data directory, or makes it: whoever has a log is an existing member and goes on from its files,
-/// whatever the flags say; who has none founds a cluster or joins one.
+/// Opens or creates a data directory. A member with a WAL restarts from its files regardless of the bootstrap flags;
+/// one without a WAL creates a cluster or joins one.
 public final class Bootstrap {
     /// How the log says that no segment of it begins early enough.
     private static final String SEGMENT_MISSING = "wal: file not found";
@@ -53,11 +53,11 @@ public final class Bootstrap {
     /// of the log that it does not hold would be taken for ones that it does.
     private static final long MAX_MISSING_ENTRIES = 100_000;
 
-    /// A member ready to go on.
+    /// The state of a member that is ready to start.
     ///
-    /// @param unfinished a compaction that the last stop cut short
-    /// @param recovered  for the raft machine
-    /// @param remotes    members that it can't know from its own log yet
+    /// @param unfinished a compaction that the last shutdown interrupted
+    /// @param recovered the state from which raft starts
+    /// @param remotes members that are not yet in this member's log
     public record Result(
             long memberId,
             long clusterId,

@@ -5,7 +5,7 @@ import dev.cetera.logs.Log;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Who but its owner may enter a directory that was there before.
+/// Warns if an existing directory is accessible to users other than its owner.
 public final class DirPermissionCheck {
     private static final Log LOG = Log.of("pkg/fileutil");
 

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Joins a running cluster, which was told of this member before: its members say who they are, who this one
-/// is and what the cluster is called. Immutable.
+/// Joins a running cluster to which this member has already been added. The membership, this member's ID and the
+/// cluster ID come from the existing members. Immutable.
 final class ExistingCluster {
     /// As long as etcd waits for each.
     private static final long ASK_NANOS = 10_000_000_000L;

@@ -24,9 +24,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Makes a member that can't get a quorum any more a cluster of its own, with all that it knows to be
-/// committed: what isn't is discarded, and entries that remove all others are appended as if they had been
-/// agreed on. Immutable.
+/// Turns a member that has lost its quorum into a single-member cluster. It keeps the entries known to be committed,
+/// discards the rest, and appends entries, treated as committed, that remove all other members. Immutable.
 final class ForceNewCluster {
     /// etcd's choice for a member that finds itself outside of its cluster.
     private static final String DEFAULT_PEER_URL = "http://localhost:2380";

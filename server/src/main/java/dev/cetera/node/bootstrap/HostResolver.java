@@ -10,15 +10,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/// Puts the address of a host in the place of its name, so that URLs can be compared that mean the same place.
-/// A name that is not known yet (machines that start together) is asked for again, for 30 s in all. Confined
-/// to the thread that opens a member.
+/// Replaces host names with addresses, so that equivalent URLs compare equal. An unknown name is retried, for 30 s in
+/// total, because machines that start together may not be in DNS yet.
+///
+/// Confined to the thread that opens the member.
 public final class HostResolver implements UnaryOperator<String> {
     private static final Log LOG = Log.of("pkg/netutil");
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_MILLIS = 1000;
 
-    /// Asks for the address of a name.
+    /// Resolves a host name to an address.
     @FunctionalInterface
     interface Lookup {
         InetAddress address(String name) throws UnknownHostException;

@@ -4,10 +4,10 @@ import dev.cetera.cluster.Member;
 import dev.cetera.raft.ConfChange;
 import java.util.List;
 
-/// Who a member without data is, and how its log begins.
+/// The identity and first log entries of a member without data.
 ///
-/// @param founders the changes that every founder's log begins with; empty for one that joins
-/// @param remotes  members of a running cluster, which it can't know from its own log yet
+/// @param founders the membership changes that start every initial member's log; empty for a joining member
+/// @param remotes the members of a running cluster, which are not yet in this member's log
 record InitialState(long memberId, long clusterId, List<ConfChange> founders, List<Member> remotes) {
     InitialState {
         founders = List.copyOf(founders);

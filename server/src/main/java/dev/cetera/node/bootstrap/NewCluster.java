@@ -8,8 +8,8 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import java.util.List;
 
-/// Founds a cluster: all founders compute the same ids and the same first entries from the same flags, without
-/// a word to each other. Immutable.
+/// Bootstraps a new cluster. All initial members derive the same IDs and first log entries from the same flags, without
+/// coordination. Immutable.
 final class NewCluster {
     /// As long as etcd waits for an answer that may never come: most of the others don't run yet.
     private static final long ASK_NANOS = 1_000_000_000;

@@ -12,11 +12,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// What the members of a cluster say of it to one that starts. Blocks its caller, for a start only.
+/// Fetches a cluster's description from its members. It blocks the caller and is used only at startup.
 final class RemoteCluster {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// What came of asking.
+    /// The outcome of the query.
     sealed interface Result {}
 
     record Found(ClusterView view) implements Result {}

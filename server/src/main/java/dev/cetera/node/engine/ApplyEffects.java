@@ -26,7 +26,7 @@ import dev.cetera.raft.Status;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Hands on what follows from an applied entry. Confined to the "apply" loop.
+/// Dispatches the effects of applied entries to the rest of the member. Confined to the "apply" loop.
 final class ApplyEffects implements Applier.Effects {
     private static final Log LOG = Log.of("etcdserver");
     private static final Log MVCC_LOG = Log.of("mvcc");

@@ -12,8 +12,7 @@ import dev.cetera.wal.Wal;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Hands on what follows from a commit of the backend or a snapshot. Confined to the "bolt" loop, except
-/// [#unreadable].
+/// Dispatches the effects of a backend commit or a snapshot. Confined to the "bolt" loop, except [#unreadable].
 final class CommitEffects implements Committer.Effects {
     private final Loops loops;
     private final RaftTransport transport;

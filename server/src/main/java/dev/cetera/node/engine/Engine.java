@@ -63,11 +63,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// A member without threads: the four loops, wired. Whoever owns it starts the loops and the clock
-/// ([dev.cetera.node.runtime.MemberRuntime]), or turns them one by one in an order of its own (the simulator). Time
-/// passes by [#tick] and its sisters.
+/// A member's four loops, wired together but without threads. The owner either starts the loops and a clock
+/// ([dev.cetera.node.runtime.MemberRuntime]) or steps them in an order of its choice (the simulator). Time-driven work
+/// runs only through [#tick] and the other periodic methods.
 ///
-/// Shared: proposals, reads and messages may come from any thread; each loop keeps to one.
+/// Thread-safe: proposals, reads and messages may come from any thread; each loop runs on one.
 public final class Engine implements RaftReceiver {
     /// Of what a leader has appended and a quorum has not: a leader cut off from the others fills its memory
     /// no further until it steps down.
@@ -129,7 +129,7 @@ public final class Engine implements RaftReceiver {
     private final NodeMetrics nodeMetrics;
     private volatile boolean stopping;
 
-    /// The loops, in the order of a request's way through them.
+    /// The loops, in the order in which a request passes through them.
     public enum Stage {
         RAFT,
         WAL,

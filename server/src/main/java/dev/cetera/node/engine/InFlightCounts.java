@@ -1,23 +1,23 @@
 package dev.cetera.node.engine;
 
-/// What waits in a member or is on its way, as it is counted to be bounded. Once everything is done all of it is 0:
-/// what stays then is room that is never given back. Immutable.
+/// The counters that bound a member's queued and in-flight work. All are 0 on an idle member; any other value there is
+/// a leak. Immutable.
 ///
-/// @param requests         whose clients are not answered
-/// @param changes          of the membership, likewise
-/// @param requestBytes     in both
-/// @param readers          that wait for an index to be confirmed or applied, or for a thread
-/// @param messages         of other members that were let in
-/// @param messageBytes     in them
-/// @param unwrittenBytes   of entries that were handed to the disk
-/// @param unappliedBytes   of committed entries
-/// @param uncommittedBytes of data that this member has appended as the leader
-/// @param snapshots        for other members that are not there yet
-/// @param transactions     that are open on the backend file
-/// @param pendingBytes     of changes on their way to that file
-/// @param shownChanges     that memory shows in the place of it
-/// @param renewalStreams   that are to end when nobody leads for long
-/// @param answerBytes      taken by long answers that are made or sent
+/// @param requests proposals without a response
+/// @param changes membership changes without a response
+/// @param requestBytes the bytes in both
+/// @param readers reads waiting for an index to be confirmed or applied, or for a thread
+/// @param messages admitted peer messages
+/// @param messageBytes the bytes in those messages
+/// @param unwrittenBytes the bytes of entries queued for the WAL
+/// @param unappliedBytes the bytes of committed entries not yet applied
+/// @param uncommittedBytes the bytes of uncommitted data that this member appended as leader
+/// @param snapshots snapshots not yet delivered to other members
+/// @param transactions open backend transactions
+/// @param pendingBytes the bytes of changes waiting for the backend file
+/// @param shownChanges changes that are read from memory instead of that file
+/// @param renewalStreams keep-alive streams that end after a prolonged period without a leader
+/// @param answerBytes the bytes held by large responses being built or sent
 public record InFlightCounts(
         int requests,
         int changes,

@@ -8,7 +8,7 @@ import dev.cetera.node.raft.WalWriter;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The four loops of a member; each may put something into the inbox of any other. Shared.
+/// The four loops of a member. Each may enqueue work for any other. Thread-safe.
 final class Loops {
     private final Loop<RaftLoop.Input> raft;
     private final Loop<WalWriter.Task> wal;

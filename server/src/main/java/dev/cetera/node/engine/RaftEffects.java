@@ -21,7 +21,7 @@ import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import java.util.List;
 
-/// Hands on what the raft loop has decided. Confined to the "raft" loop.
+/// Dispatches the raft loop's output to the rest of the member. Confined to the "raft" loop.
 final class RaftEffects implements RaftLoop.Effects {
     private final Loops loops;
     private final RaftTransport transport;

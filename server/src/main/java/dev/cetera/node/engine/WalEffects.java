@@ -7,7 +7,7 @@ import dev.cetera.raft.Persisted;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.wal.Wal;
 
-/// Hands on what follows from a write of the log. Confined to the "wal" loop, except [#newestSnapshot].
+/// Dispatches the effects of a WAL write. Confined to the "wal" loop, except [#newestSnapshot].
 final class WalEffects implements WalWriter.Effects {
     private final Loops loops;
     private volatile Wal.SnapshotMark newest;

@@ -5,10 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Keep-alives that came too late: the lease has ended and its revocation is on its way. They are answered
-/// when that is through, so that nobody hears "gone" while the keys can still be seen.
+/// Holds keep-alives for leases that have expired but are not yet revoked. They complete after the revocation, so that
+/// no client learns that a lease is gone while its keys are still visible.
 ///
-/// Guarded by its own lock; continuations run outside of it.
+/// Guarded by its own lock; continuations run outside it.
 final class ExpiredRenewals {
     private record Waiter(Runnable again, long deadlineNanos) {}
 

@@ -14,11 +14,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Questions of clients that only the leader can answer, put to it again and again until it does or their time is
-/// over. Where nobody is known to lead they wait. One that a leader has not answered when another leads is put to
-/// that one as well, and the first answer counts: a member that stands still would keep it until its time is over.
+/// Forwards client requests that only the leader can serve, and retries them until it responds or they time out.
+/// Requests wait while no leader is known. When leadership changes, a pending request also goes to the new leader and
+/// the first response wins; otherwise a stalled member would hold it until its deadline.
 ///
-/// Guarded by its own lock; answers are given, and others asked, outside of it.
+/// Guarded by its own lock; callbacks and peer requests run outside it.
 public final class LeaderForwarder {
     /// Beyond it new ones are refused.
     private static final int MAX_OPEN = 65_536;
@@ -32,12 +32,12 @@ public final class LeaderForwarder {
     private final Set<PendingRequest<?>> open = new LinkedHashSet<>();
     private boolean stopping;
 
-    /// One question.
+    /// One request to forward.
     ///
-    /// @param <T>           of its answer
-    /// @param there         asks another member
-    /// @param here          takes the question over, where this member can answer it itself
-    /// @param deadlineNanos by [dev.cetera.loop.TimeSource#nanos]
+    /// @param <T> the response type
+    /// @param there sends the request to another member
+    /// @param here takes over the request if this member can serve it
+    /// @param deadlineNanos the deadline in [dev.cetera.loop.TimeSource#nanos] time
     record Request<T>(
             Function<Member, CompletableFuture<T>> there, Runnable here, Callback<T> answer, long deadlineNanos) {}
 

@@ -18,14 +18,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Has the leases revoked that have ended by the leader's clock.
+/// Proposes the revocation of leases that have expired by the leader's clock.
 ///
-/// A member that was stopped for a while and goes on may take itself for the leader of a term that is over,
-/// and leases for ended that were renewed with somebody else. So each revocation is good for one term only,
-/// the one whose first entry made this member count down: it enters the log of that term's leader, where it is
-/// committed only if there was no other leader since, or it goes nowhere.
+/// A member that resumes after a pause may still act as the leader of a past term and consider leases expired that were
+/// renewed with another leader. Each revocation is therefore valid only in the term whose first entry made this member
+/// the lease primary. It either enters the log of that term's leader, where it commits only if there has been no other
+/// leader since, or it is dropped.
 ///
-/// Shared: atomics and a concurrent set.
+/// Thread-safe: uses atomics and a concurrent set.
 public final class LeaseExpiry {
     /// Revocations of ended leases on their way at once.
     private static final int MAX_REVOKING = 1_000;

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/// Renews leases where this member counts them down.
+/// Renews leases while this member is the primary, the one that tracks their expiry.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public final class LeaseRenewer {
     private final Lessor lessor;
     private final TimeSource time;
@@ -61,8 +61,8 @@ public final class LeaseRenewer {
         }
     }
 
-    /// A renewal that waits until it is known that this member led. If it has to hand over meanwhile, it may never
-    /// come to know: its disk may hang.
+    /// A renewal that waits for confirmation that this member was the leader. If the member must step down in the
+    /// meantime, for example because its disk is stalled, the confirmation may never come.
     private final class LeadershipCheck implements Callback<Long> {
         private final long number = asked.getAndIncrement();
         private final long lease;

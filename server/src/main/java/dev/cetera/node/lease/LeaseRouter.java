@@ -10,10 +10,10 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 
-/// What clients ask about the time of a lease, on any member. Only the leader counts it down, so where this
-/// member does not, the leader is asked.
+/// Serves lease renewals and TTL queries on any member. Only the leader tracks the remaining TTL, so other members
+/// forward these requests to it.
 ///
-/// Shared: it has no state of its own.
+/// Thread-safe: has no state of its own.
 public final class LeaseRouter {
     private final LeaseRenewer here;
     private final LeaderForwarder questions;

@@ -3,7 +3,7 @@ package dev.cetera.node.raft;
 import dev.cetera.cluster.Membership;
 import dev.cetera.cluster.MembershipRefusal;
 
-/// What became of a change of the membership, once it was applied here.
+/// The outcome of a membership change after this member has applied it.
 public sealed interface ConfChangeResult {
     /// It took place.
     ///

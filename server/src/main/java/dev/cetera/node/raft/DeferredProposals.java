@@ -4,13 +4,13 @@ import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Proposals that came while nobody could take them: without a leader, or while leadership moves. They wait
-/// for one, in order, as long as their clients do. What waits here is bounded where it came from: [PendingProposals]
-/// for this member's own, [InboundMessageFilter] for those of others.
+/// Queues proposals while there is no leader or leadership is being transferred. They stay queued, in order, for as
+/// long as their clients wait. The queue is bounded upstream: by [PendingProposals] for local proposals and by
+/// [InboundMessageFilter] for forwarded ones.
 ///
 /// Confined to the "raft" loop.
 ///
-/// @param <T> a proposal
+/// @param <T> the proposal type
 final class DeferredProposals<T> {
     private record Deferred<T>(T proposal, long deadlineNanos) {}
 

@@ -7,9 +7,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Has somebody else lead when this member does, too much waits for its backend file, and that has taken nothing
-/// for long: the disk has no room, or hangs. This member takes no more requests, and with it nobody could write
-/// anything. Confined to whoever sweeps.
+/// Makes the leader step down when its backend has too many pending writes and has made no progress for a long time,
+/// because the disk is full or stalled. Such a leader accepts no more requests and would block all writes in the
+/// cluster.
+///
+/// Confined to the thread that runs the periodic sweep.
 public final class DiskStallStepDown {
     private static final long PATIENCE_WHEN_FULL_NANOS = 2_000_000_000L;
 

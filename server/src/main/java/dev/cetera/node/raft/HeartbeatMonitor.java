@@ -8,7 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Warns when a leader's heartbeats leave late: then it is busy with something else, and about to be deposed.
+/// Warns when the leader sends heartbeats late, a sign that it is overloaded and about to lose leadership.
+///
 /// Confined to the "raft" loop.
 final class HeartbeatMonitor {
     private static final Log LOG = Log.of("etcdserver");

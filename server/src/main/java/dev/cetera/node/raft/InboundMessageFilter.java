@@ -15,11 +15,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which messages of other members come in: those that are for this member, from somebody who was not
-/// removed, as long as there is room. Proposals have room of their own, so that clients of other members can't
-/// keep heartbeats out.
+/// Admits peer messages that are addressed to this member, come from a member that was not removed, and fit into the
+/// queue. Proposals have their own budget, so that other members' clients cannot crowd out heartbeats.
 ///
-/// Shared: atomics, and a set with a lock of its own.
+/// Thread-safe: uses atomics and a set with its own lock.
 public final class InboundMessageFilter {
     /// As many as etcd takes of each kind.
     static final int MAX_PROPOSALS = 4_096;

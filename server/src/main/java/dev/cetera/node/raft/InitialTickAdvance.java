@@ -4,12 +4,12 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import dev.cetera.node.spi.MemberConfig;
 
-/// What a tick means to the election timeout of a member that has just started. As long as it can reach none of the
-/// others it hears nothing because it isn't connected, not because nobody leads; campaigning then would only
-/// depose a leader that is well. Once it has found some of them it skips half of the timeout: where there is a
-/// leader, it will be heard of soon; where there is none, the cluster has waited long enough.
+/// Adjusts the election timeout of a member that has just started. While no peer is reachable, silence does not mean
+/// that there is no leader, and campaigning would only disrupt a healthy one. Once peers are connected, the member
+/// skips half of the timeout: an existing leader will make contact soon, and a cluster without one has waited long
+/// enough.
 ///
-/// Confined to whoever ticks.
+/// Confined to the ticking thread.
 public final class InitialTickAdvance {
     /// For how long the others are looked for.
     private static final long LOOK_NANOS = 5_000_000_000L;

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Who waits for leadership to move to another member.
+/// Tracks the callers that wait for a leadership transfer.
 ///
-/// Guarded by its own lock; answers are given outside of it.
+/// Guarded by its own lock; callbacks run outside it.
 public final class LeaderTransfers {
     private static final Log LOG = Log.of("etcdserver");
 

@@ -16,13 +16,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// Linearizable reads that wait: first for the leader to confirm an index, then for that index to be applied.
+/// Tracks linearizable reads while they wait, first for the leader to confirm a read index and then for that index to
+/// be applied.
 ///
-/// Readers share rounds. Those that come while as many rounds as may be are under way make up the next one. A
-/// round that stays without an answer is asked for again under a new number; an answer to any of its numbers
-/// will do, and does for all rounds before it too, since those began to wait earlier.
+/// Reads are batched into rounds. Those that arrive while the maximum number of rounds is in flight form the next
+/// round. A round without a response is retried under a new ID. A response to any of its IDs completes the round and
+/// all earlier rounds, because those started waiting before it.
 ///
-/// Guarded by its own lock; answers are given outside of it, by `reading`.
+/// Guarded by its own lock; callbacks run outside it, on the `reading` executor.
 public final class LinearizableReads {
     /// As [PendingProposals#MAX_WAITING].
     static final int MAX_WAITING = 65_536;

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/// Tells those who have asked for it when the cluster has had no leader for long: what waits here in vain may go
-/// on with another member that knows one.
+/// Notifies listeners after a prolonged period without a leader, so that waiting clients can move to a member that has
+/// one.
 ///
-/// Guarded by its own lock, outside of which they are told; [#tick] is confined to whoever ticks.
+/// Guarded by its own lock; listeners run outside it. [#tick] is confined to the ticking thread.
 public final class NoLeaderNotifier {
     /// In election timeouts, as in etcd: to begin anew costs clients more than to wait for a short election.
     private static final int PATIENCE = 3;

@@ -12,11 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The clients of this member whose proposal is on its way through the log, by request id.
+/// Tracks the local clients whose proposals are in flight, by request ID.
 ///
-/// Shared: a concurrent map; whoever removes a waiter answers it, so each is answered once.
+/// Thread-safe: the thread that removes a waiter from the concurrent map completes it, so each is completed once.
 ///
-/// @param <T> what they are answered
+/// @param <T> the result type
 public final class PendingProposals<T> {
     /// More than any honest number of concurrent clients; beyond it, new ones are told so instead of filling
     /// the memory.
@@ -27,7 +27,7 @@ public final class PendingProposals<T> {
     static final long MAX_WAITING_BYTES =
             Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 4);
 
-    /// Who waits, since when and until when.
+    /// A waiting client, with its start time and deadline.
     public record Waiter<T>(Callback<T> answer, int bytes, long startedNanos, long deadlineNanos) {}
 
     private final ConcurrentHashMap<Long, Waiter<T>> waiting = new ConcurrentHashMap<>();

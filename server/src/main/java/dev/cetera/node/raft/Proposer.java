@@ -21,10 +21,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// Puts requests on their way into the log, and keeps who waits for them. Each is proposed once at most: a
-/// member that can't tell what became of one says that it timed out, and doesn't try again.
+/// Proposes requests to raft and tracks the clients that wait for them. Each request is proposed at most once: if its
+/// outcome is unknown, it times out and is not retried.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public final class Proposer {
     private final MemberConfig config;
     private final long memberId;

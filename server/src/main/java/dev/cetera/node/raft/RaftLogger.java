@@ -7,7 +7,7 @@ import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import java.util.stream.Collectors;
 
-/// Says how the raft machine begins and what becomes of it, in etcd's words: one line per change. Immutable.
+/// Logs raft's initial state and each state change, one line per change, with etcd's messages. Immutable.
 public final class RaftLogger {
     private static final Log LOG = Log.of("raft");
 

@@ -25,11 +25,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Feeds the raft machine and carries out what it asks for. Never touches the disk: ticks go on while a sync
-/// hangs.
+/// Feeds events to the raft state machine and carries out its output. It never touches the disk, so ticks continue
+/// while a sync is stalled.
 ///
-/// Confined to the "raft" loop, except [#status], [#firstIndex], [#uncommittedBytes], [#confState] and
-/// [#leadsAlone].
+/// Confined to the "raft" loop, except [#status], [#firstIndex], [#uncommittedBytes], [#confState] and [#leadsAlone].
 public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// What can happen to the machine.
     public sealed interface Input {
@@ -59,10 +58,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         record ProposeConfChange(ConfChange change, long deadlineNanos) implements Input {}
 
-        /// Leadership is to go to `target`.
+        /// Requests a leadership transfer to `target`.
         record Transfer(long target) implements Input {}
 
-        /// Leadership is to go to whoever can do without this member, if anybody can.
+        /// Requests a leadership transfer to any member that has a quorum without this one, if there is such a
+        /// member.
         record StepDown() implements Input {}
 
         record Durable(Persisted receipt) implements Input {}

@@ -2,11 +2,11 @@ package dev.cetera.node.raft;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Numbers for proposals, reads and leases, unique among those in flight in the whole cluster: the low 16 bits
-/// of the member id, then 40 bits of unix milliseconds at the start and 8 bits of a counter, which carries
-/// into the time. As etcd makes them, because two members with different schemes could meet.
+/// Generates IDs for proposals, reads and leases that are unique among those in flight in the cluster. An ID has the
+/// low 16 bits of the member ID, then 40 bits of the start time in Unix milliseconds, then an 8-bit counter that
+/// carries into the time. The layout is etcd's, because different schemes could collide in a mixed cluster.
 ///
-/// Shared: one atomic counter.
+/// Thread-safe: uses one atomic counter.
 public final class RequestIdGenerator {
     private static final int SUFFIX_BITS = 48;
     private static final int COUNTER_BITS = 8;

@@ -7,10 +7,10 @@ import dev.cetera.raft.Status;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a client why its proposal may have got no answer in time, as etcd guesses it: a leader had failed, or
-/// the connection to the leader (for a leader: to a quorum) was lost.
+/// Picks the likely cause of a proposal timeout by etcd's heuristic: a leader failure, or a lost connection to the
+/// leader (on the leader, to a quorum).
 ///
-/// Shared: the moment of the election is one volatile record.
+/// Thread-safe: the election time is one volatile record.
 public final class TimeoutClassifier {
     private record Elected(long nanos) {}
 

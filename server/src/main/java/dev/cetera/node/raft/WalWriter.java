@@ -18,10 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Makes raft's writes durable: all that gathered while the last sync ran goes out with one write and one
-/// sync.
+/// Makes raft's writes durable with group commit: everything queued during the previous sync goes out in one write and
+/// one sync.
 ///
-/// An error is thrown and ends the member: after a failed sync nobody knows what is on the disk.
+/// Any error is thrown and is fatal to the member, because the disk's contents are unknown after a failed sync.
 ///
 /// Confined to the "wal" loop.
 public final class WalWriter implements Loop.Work<WalWriter.Task> {

@@ -17,15 +17,15 @@ import java.util.Base64;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// What clients ask about users and roles: looked at here, then proposed.
+/// Checks user and role requests locally, then proposes them.
 ///
-/// A member of etcd 3.3 proposes a password as it is and has every member hash it while it applies the entry,
-/// so the log of a cluster holds all passwords. When every other member says that it is one of ours, the hash
-/// goes into the log instead, in the form of etcd 3.5, beside a password that nobody knows: a member of etcd
-/// that comes later and reads the entry lets nobody in on account of it, where an empty one would let in
-/// everybody. When any member says nothing, the form is that of etcd 3.3.
+/// etcd 3.3 proposes passwords in plain text and has each member hash them on apply, so its log contains every
+/// password. If all other members report that they run Cetera, the entry carries the hash instead, in etcd 3.5's
+/// format, together with a password that no one knows. An etcd member that joins later and applies the entry then
+/// admits no one, whereas an empty password would admit everyone. If any member does not respond, etcd 3.3's format is
+/// used.
 ///
-/// Shared: it has no state.
+/// Thread-safe: stateless.
 final class AuthRequests {
     private final Engine engine;
     private final RaftRequests requests;

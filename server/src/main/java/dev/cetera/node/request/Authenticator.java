@@ -19,11 +19,11 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.token.TokenProvider;
 import java.util.function.Supplier;
 
-/// Exchanges passwords for tokens, and tokens for names. Checking a password takes as long as hundreds of
-/// other requests, so it is done by a few workers, and who finds them all busy with a long line before them is
-/// sent away. The password itself never leaves this member: the log says only who got a token.
+/// Issues tokens for passwords and resolves tokens to users. A password check costs as much as hundreds of other
+/// requests, so it runs on a small worker pool and is rejected when that pool's queue is full. The password never
+/// leaves this member: the raft log records only who received a token.
 ///
-/// Shared: it has no state.
+/// Thread-safe: stateless.
 final class Authenticator {
     /// Passwords are checked again when the rights have changed meanwhile; whoever changes them so fast that
     /// this is not enough keeps everybody out anyhow.

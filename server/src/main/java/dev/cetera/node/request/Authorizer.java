@@ -9,8 +9,9 @@ import dev.cetera.node.Caller;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Where a member decides whether one caller may do what it asks. While access control is off, all may.
-/// Shared: it has no state of its own.
+/// Checks one caller's permissions. While authentication is disabled, everything is allowed.
+///
+/// Thread-safe: has no state of its own.
 record Authorizer(StateMachine machine, Caller caller) {
     /// Of this moment.
     AuthSnapshot rights() {

@@ -7,7 +7,7 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
-/// The store's long answers. Shared: its listing guards itself.
+/// A [StreamedRange] that reads from the store. Thread-safe: the underlying listing has its own lock.
 record BackendRange(RangeCursor listing, BlockingExecutor work) implements StreamedRange {
     @Override
     public long number() {

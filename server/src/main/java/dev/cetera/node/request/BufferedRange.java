@@ -7,7 +7,7 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
-/// A list that had to be put in order, and is in memory for that. Guarded by itself.
+/// A [StreamedRange] over a result that is held in memory because it had to be sorted. Guarded by its own lock.
 final class BufferedRange implements StreamedRange {
     private final int number;
     private final long bytes;

@@ -6,10 +6,10 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
-/// A long answer that ends also for a client that always reads on, but too slowly: what it holds, pages of the file
-/// or a share of the heap, others need. Shared, as the one that it is made of.
+/// Limits the total time of a [StreamedRange], so that a client that keeps reading slowly cannot hold backend pages or
+/// heap indefinitely. As thread-safe as the range that it wraps.
 ///
-/// @param beganNanos by that time
+/// @param beganNanos the start time, by the same time source
 record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) implements StreamedRange {
     /// For all of it, whatever its length.
     private static final long PATIENCE_NANOS = 600_000_000_000L;

@@ -32,7 +32,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Reads and changes of keys. Shared: it has no state.
+/// Handles key-value reads and writes. Thread-safe: stateless.
 final class KeyRequests {
     /// Lists of more keys than this are read by a worker. The caller's thread may be an event loop, on which
     /// heartbeats run too, and a value may have megabytes; the way to a worker costs about as much as reading so

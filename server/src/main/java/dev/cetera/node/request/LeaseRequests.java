@@ -21,7 +21,7 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
 import java.util.List;
 
-/// What clients ask about leases. Shared: it has no state.
+/// Handles lease requests. Thread-safe: stateless.
 final class LeaseRequests {
     private final Engine engine;
     private final RaftRequests requests;

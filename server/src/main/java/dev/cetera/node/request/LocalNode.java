@@ -53,16 +53,15 @@ import dev.cetera.raft.Role;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One member's side of [Node]: what is asked of it goes to an [Engine], from whichever thread it comes, and
-/// what may take long is put into other hands. It has no thread and no clock of its own, so it serves in a
-/// simulation as it does in a process.
+/// Implements [Node] on an [Engine]. Requests go to the engine from the calling thread, and long operations go to
+/// executors. It has no thread or clock of its own, so it works the same in the simulator and in a process.
 ///
-/// A desk serves one caller; the first one is the member's own, and the others are made by [#as]. What they
-/// share has no caller.
+/// Each instance serves one caller. The first acts as the member itself, and [#as] creates the others. The state that
+/// they share is independent of the caller.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public final class LocalNode implements Node {
-    /// What the desks of all callers have in common.
+    /// The request handlers shared by the instances of all callers.
     private record Handlers(
             MemberRequests changes,
             KeyRequests keys,

@@ -23,7 +23,7 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.raft.Status;
 
-/// What operators ask of a member: its state, its file, its alarms. Shared: it has no state.
+/// Handles operator requests for the member's status, backend file and alarms. Thread-safe: stateless.
 final class MaintenanceRequests {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
 

@@ -32,10 +32,10 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Changes of the membership that operators ask for: looked at here, then proposed, then judged once more by
-/// every member alike when they are applied.
+/// Handles membership changes. Each is checked locally, proposed, and then validated again, identically on every
+/// member, when it is applied.
 ///
-/// Shared: any thread may call any method, none blocks.
+/// Thread-safe; no method blocks.
 final class MemberRequests {
     private final Engine engine;
     private final RaftRequests requests;

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/// What the other members say of their programs, each time that they are asked. Who is not connected says nothing,
-/// and nobody waits for it.
+/// Fetches the other members' versions, without caching. Members that are not connected are not waited for and report
+/// no version.
 ///
-/// Shared: it has no state.
+/// Thread-safe: stateless.
 final class PeerVersions {
     private final Engine engine;
 

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// What clients ask of an [Engine], with answers of the right type. Shared: it has no state.
+/// Submits client requests to an [Engine] and returns typed responses. Thread-safe: stateless.
 final class RaftRequests {
     /// Of a request whose caller's rights, or another's, change while it is on its way.
     private static final int MOST_TRIES = 5;

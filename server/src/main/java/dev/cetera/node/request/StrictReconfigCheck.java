@@ -10,15 +10,15 @@ import java.util.OptionalLong;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Whether a change of the membership is a safe one at this moment, by etcd's strict rules: afterwards a
-/// quorum must have been started, and now enough members must be connected to this one. Pure, but for the
-/// lines that say why not.
+/// Checks a membership change against etcd's strict reconfiguration rules: a quorum of the resulting cluster must have
+/// started, and enough members must be connected to this one now. It has no side effects except logging the reason for
+/// a rejection.
 ///
-/// A member has been started once it has a name; the names come through the log. Learners don't count.
+/// A member counts as started once its name has been published through the log. Learners do not count.
 ///
-/// @param members     as of the last applied entry
-/// @param self        the member that judges; always connected to itself
-/// @param activeSince since when another member can be reached without a break, by the clock of `nowNanos`
+/// @param members the membership as of the last applied entry
+/// @param self the member that runs the check, which always counts as connected
+/// @param activeSince since when another member has been continuously reachable, on the clock of `nowNanos`
 record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos) {
     /// A connection counts only when it has held this long.
     static final long STEADY_NANOS = 5_000_000_000L;

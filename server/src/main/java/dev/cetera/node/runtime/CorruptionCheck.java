@@ -23,10 +23,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Compares the keys of this member with the others', by hashes as of one revision: once before it serves
-/// anybody ([#initial]), and from time to time while it leads ([#round]).
+/// Compares the hash of this member's keys with those of the other members at one revision: once before it serves
+/// clients ([#initial]), and periodically while it is the leader ([#round]).
 ///
-/// Shared: atomics. Nothing blocks.
+/// Thread-safe: uses atomics and never blocks.
 public final class CorruptionCheck {
     private static final Log LOG = Log.of("etcdserver");
 
@@ -37,7 +37,7 @@ public final class CorruptionCheck {
     private final long timeoutNanos;
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /// What a check needs of the member itself.
+    /// The local operations that a check needs.
     interface LocalState {
         /// Hashes the keys as of the newest revision, which takes a while, on another thread.
         void hash(Callback<KvHash> callback);
@@ -71,7 +71,7 @@ public final class CorruptionCheck {
         return new CorruptionCheck(engine.memberId(), engine::membership, engine.peers(), self, engine.config());
     }
 
-    /// What another member said, or why it said nothing.
+    /// A peer's hash response, or the reason why there is none.
     private record PeerHash(
             Member member,
             @Nullable HashKVResponse hash,

@@ -16,7 +16,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Hands leadership on before a leader stops, so that the others need not wait for an election timeout.
+/// Transfers leadership before a leader stops, so that the cluster need not wait for an election timeout.
+///
 /// Confined to the thread that stops the member.
 public final class LeadershipHandover {
     private static final Log LOG = Log.of("etcdserver");

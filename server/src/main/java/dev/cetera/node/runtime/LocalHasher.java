@@ -14,7 +14,9 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
 
-/// This member's keys, and what it does where they are not as the others'. Shared: it has no state.
+/// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
+///
+/// Thread-safe: stateless.
 final class LocalHasher implements CorruptionCheck.LocalState {
     private static final Log LOG = Log.of("etcdserver");
 

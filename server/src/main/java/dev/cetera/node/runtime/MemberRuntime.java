@@ -22,9 +22,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A running member: an [Engine] with a thread for each loop, a clock, and workers for what takes long.
+/// A running member: an [Engine] with a thread per loop, a scheduler, and workers for long operations.
 ///
-/// Shared: any thread may call any method.
+/// Thread-safe.
 public final class MemberRuntime implements AutoCloseable {
     /// How often what was applied goes to the backend file, as in etcd.
     private static final long COMMIT_MILLIS = 100;
@@ -155,12 +155,12 @@ public final class MemberRuntime implements AutoCloseable {
         return new Stats(status.commit(), engine.appliedIndex(), engine.proposalsWaiting(), engine.walBytesWritten());
     }
 
-    /// Where the member stands.
+    /// The member's progress counters.
     ///
-    /// @param committed index of the last committed entry
-    /// @param applied   index of the last applied entry
-    /// @param pending   proposals without an answer
-    /// @param walBytes  written to the log since the start
+    /// @param committed the index of the last committed entry
+    /// @param applied the index of the last applied entry
+    /// @param pending the number of proposals without a response
+    /// @param walBytes the bytes written to the WAL since startup
     public record Stats(long committed, long applied, long pending, long walBytes) {}
 
     /// The file that holds what was applied.

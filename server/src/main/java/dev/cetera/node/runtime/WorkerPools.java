@@ -11,9 +11,11 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Threads for what answers clients and may take long, with a line of its own for each kind: long reads,
-/// passwords, maintenance, hashes of all keys; and others for what follows a linearizable read that had to wait,
-/// which is short by nature. Shared.
+/// Thread pools for long client operations, with a separate queue for each kind: large reads, password hashing,
+/// maintenance and key hashing. Another pool continues linearizable reads that had to wait; those tasks are always
+/// short.
+///
+/// Thread-safe.
 final class WorkerPools {
     /// Long reads that may wait for a worker; their clients are told to come back later beyond it.
     private static final int MAX_WAITING = 10_000;

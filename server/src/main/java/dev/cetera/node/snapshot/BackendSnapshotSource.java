@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// The backend file as one commit left it, read once. Confined to one thread at a time.
+/// Streams the backend file once, as of one commit. Confined to one thread at a time.
 public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
     private final LongConsumer whenRead;

@@ -5,8 +5,9 @@ import dev.cetera.loop.TimeSource;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Raft;
 
-/// How much of raft's log stays in memory behind a snapshot, for members that lag a little: by number, as in
-/// etcd, and by bytes, as values may be large. A leader need not wait for a snapshot while nobody lags.
+/// Decides how much of the raft log stays in memory after a snapshot for slightly lagging members. The limit is an
+/// entry count, as in etcd, and a size, because values may be large. While no member lags, the leader can truncate
+/// without waiting for a snapshot.
 ///
 /// Confined to the "raft" loop.
 public final class LogRetention {

@@ -5,11 +5,11 @@ import dev.cetera.raft.Message;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// Snapshots that raft wants other members to have: those that wait to be made, and how many are on their way.
-/// One is made at a time. While any waits or is on its way the log is not cut, for its receiver will need what
-/// comes right behind it; after a delivery that goes on for a while, until it has fetched that.
+/// Tracks the snapshots that raft wants to send: those waiting to be created, one at a time, and the number in transit.
+/// The log is not truncated while any is waiting or in transit, because the receiver needs the entries that follow it.
+/// After delivery, the log is kept a while longer so that the receiver can fetch them.
 ///
-/// Guarded by its own lock, held for moments.
+/// Guarded by its own lock, which is held only briefly.
 public final class PendingSnapshots {
     /// As in etcd. A cluster has few members, and raft asks for one snapshot each.
     static final int MAX_WAITING = 16;

@@ -17,16 +17,15 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
-/// Databases that other members have sent, from the first byte until they are in use or not wanted.
+/// Manages database snapshots from other members, from the first byte until they are installed or discarded.
 ///
-/// The file comes first, then its message goes to raft, which takes it or ignores it. Several messages may
-/// share one file: two leaders may have sent the same index, or one leader twice. So a file is deleted when
-/// every message that came with it is settled and none of them is still to be installed.
+/// The file is stored first; then its message goes to raft, which accepts or ignores it. Several messages may share one
+/// file, if two leaders sent the same index or one leader sent it twice. A file is therefore deleted only when all its
+/// messages are resolved and none awaits installation.
 ///
-/// Guarded by its own lock, which is held while files get and lose their names; never by the raft or apply
-/// loop.
+/// Guarded by its own lock, which is held while files are renamed or deleted, and never by the "raft" or "apply" loop.
 public final class ReceivedDatabases {
-    /// What became of a message.
+    /// The outcome of a snapshot message.
     public enum Disposition {
         /// Raft goes on from it; the file is needed until it is installed.
         TAKEN,

@@ -13,11 +13,11 @@ import dev.cetera.raft.Status;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/// Tells the cluster this member's name and client URLs, at every start, until they have come back through the
-/// log. Then the member may serve: it has seen what was committed before. A cluster that is being founded agrees on
-/// its version first, because what clients may ask for depends on it.
+/// Proposes this member's name and client URLs at every start, and retries until they are applied. The member may then
+/// serve clients, because it has applied everything committed earlier. A new cluster agrees on its version first,
+/// because that determines which requests are allowed.
 ///
-/// Shared: atomics.
+/// Thread-safe: uses atomics.
 final class AttributePublisher {
     private static final Log LOG = Log.of("etcdserver");
 

@@ -17,8 +17,10 @@ import dev.cetera.raft.Status;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Has a leader compact of its own accord. Every member takes note of revisions, so that whoever becomes the
-/// leader knows how far back a period goes. Confined to the clock, but for the answers.
+/// Proposes automatic compactions on the leader. Every member samples revisions, so that a new leader knows where the
+/// retention period starts.
+///
+/// Confined to the scheduler thread, except for the proposal callbacks.
 final class AutoCompaction {
     private static final Log LOG = Log.of("compactor");
 

@@ -16,8 +16,9 @@ import dev.cetera.raft.Status;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// What a member does of its own accord, most of it from time to time and some only while it leads. Shared:
-/// its parts are.
+/// Runs a member's background tasks. Most are periodic, and some run only on the leader.
+///
+/// Thread-safe, as its components are.
 public final class BackgroundTasks {
     private static final int MEMBERS_WAITING = 65_536;
 

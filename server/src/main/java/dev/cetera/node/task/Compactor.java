@@ -3,8 +3,9 @@ package dev.cetera.node.task;
 import dev.cetera.config.Retention;
 import org.jspecify.annotations.Nullable;
 
-/// Decides when history is forgotten, and how much. One compaction is under way at a time. Confined to the
-/// member's clock, but for [#succeeded] and [#failed], which may come from any thread.
+/// The policy that decides when to compact and to which revision. At most one compaction is in progress.
+///
+/// Confined to the scheduler thread, except [#succeeded] and [#failed], which any thread may call.
 public sealed interface Compactor permits PeriodicCompactor, RevisionCompactor {
     /// Whether this member is the one that compacts.
     enum Role {

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
-/// Keeps the history of a span of time. The current revision is noted ten times a period, or ten times an hour
-/// where the period is longer; a compaction goes to the oldest revision noted, which is about one period old.
-/// The first one comes after a period, the others after each period or hour.
+/// Retains the history of a period of time. It samples the current revision ten times per period, or ten times per hour
+/// if the period is longer, and compacts to the oldest sample, which is about one period old. The first compaction runs
+/// after one period, and later ones every period or every hour, whichever is shorter.
 final class PeriodicCompactor implements Compactor {
     private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final int SAMPLES = 10;

@@ -2,7 +2,7 @@ package dev.cetera.node.task;
 
 import java.util.concurrent.TimeUnit;
 
-/// Keeps a number of revisions: every five minutes all before them are forgotten.
+/// Retains a fixed number of revisions and compacts all older ones every five minutes.
 final class RevisionCompactor implements Compactor {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 

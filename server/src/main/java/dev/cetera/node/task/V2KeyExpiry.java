@@ -8,8 +8,10 @@ import dev.cetera.raft.Status;
 import dev.cetera.v2.V2Store;
 import java.util.function.Supplier;
 
-/// Has a leader end the keys of the v2 API whose time is over: clients of Go members set them, and all members let
-/// go of them at the same entry. Confined to whoever sweeps.
+/// Proposes, on the leader, the expiry of v2 keys, which clients of etcd members may have set with a TTL. All members
+/// delete them at the same log entry.
+///
+/// Confined to the thread that runs the periodic sweep.
 final class V2KeyExpiry {
     private final StateMachine machine;
     private final TimeSource time;

@@ -20,10 +20,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Has the leader ask all members which release they run, and raise the version of the cluster to the lowest
-/// of them. It is never lowered: members may have used what it allows.
+/// Polls all members' versions on the leader and raises the cluster version to the lowest of them. It never lowers the
+/// version, because members may have used the features that it enables.
 ///
-/// Shared: one round of questions at a time, held by an atomic.
+/// Thread-safe: an atomic flag allows one polling round at a time.
 final class VersionMonitor {
     /// Between two rounds. Members close a connection that is idle for 5 s, and the next round is to find it
     /// open.

@@ -46,8 +46,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Members joined by a network in memory, all in the test's thread: nothing moves but by [#settle] and
-/// [#pass]. Confined to the test.
+/// Members connected by an in-memory network. All run on the test's thread and advance only through [#settle] and
+/// [#pass]. Confined to the test thread.
 public final class InMemoryCluster implements AutoCloseable {
     /// One of them, running or not.
     public final class One {

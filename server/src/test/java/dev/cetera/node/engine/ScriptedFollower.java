@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// One engine whose leader is the test. Confined to the test.
+/// A single engine for which the test plays the leader. Confined to the test thread.
 final class ScriptedFollower implements AutoCloseable {
     /// A member on its disk and what its leader would send it.
     ///

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// An engine on a disk of its own whose loops turn when a test says so. Confined to the test.
+/// An engine with its own disk, whose loops the test steps explicitly. Confined to the test thread.
 public final class SteppedEngine implements AutoCloseable {
     public static final Path DATA = Path.of("/data");
     public static final Path WAL = DATA.resolve("member/wal");

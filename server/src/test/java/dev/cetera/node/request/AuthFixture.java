@@ -46,7 +46,7 @@ import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// A member with all its services, asked by clients of several names. Confined to the test.
+/// A member with all its services, for sending requests as different users. Confined to the test thread.
 public final class AuthFixture implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
