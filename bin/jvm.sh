@@ -160,11 +160,11 @@ rehearse_unless_done() {
   # A JVM that is interrupted ends with a code of its own, by which bash takes the matter as settled: it would go on, and
   # carry out the command that somebody has called off.
   trap 'exit 130' INT
-  echo "rehearsing the start of $1, to make it quicker (once after a build)" >&2
+  echo "running AOT training for $1 to speed up startup (once after a build)" >&2
   rm -f "$root/$1/target/cetera-$1.aot" "$root/$1/target/cetera-$1.rehearsed"
   if ! "rehearse_$1"; then
     rm -f "$root/$1/target/new.aot"
-    echo "the rehearsal failed (see $root/$1/target/rehearsal.log): starts take longer, nothing else" >&2
+    echo "the AOT training run failed (see $root/$1/target/rehearsal.log); the only effect is slower startup" >&2
   fi
   # Not even a full disk is a reason not to start.
   printf '%s\n' "$cache_for" >"$root/$1/target/cetera-$1.rehearsed" || true

@@ -365,7 +365,7 @@ public final class Cetera implements AutoCloseable {
                 member.close();
             }
         } catch (IOException failed) {
-            MEMBER_LOG.error("failed to stop in good order (" + failed.getMessage() + ")");
+            MEMBER_LOG.error("failed to stop gracefully (" + failed.getMessage() + ")");
         } catch (InterruptedException _) {
             hurried = true;
         } finally {
@@ -420,7 +420,7 @@ public final class Cetera implements AutoCloseable {
         } catch (java.util.concurrent.ExecutionException failed) {
             throw new IOException(failed.getCause());
         } catch (java.util.concurrent.TimeoutException late) {
-            throw new IOException("the member does not serve after " + millis + " ms", late);
+            throw new IOException("the member is not ready to serve after " + millis + " ms", late);
         }
     }
 }

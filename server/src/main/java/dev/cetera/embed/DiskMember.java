@@ -78,7 +78,7 @@ final class DiskMember implements NodeFactory.Running {
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);
         var reclaimer = new Reclaimer(
-                why -> FILE_LOG.warning("failed to give back the space of a deleted file (" + why.getMessage() + ")"));
+                why -> FILE_LOG.warning("failed to reclaim the space of a deleted file (" + why.getMessage() + ")"));
         MemberRuntime member = null;
         boolean started = false;
         try {

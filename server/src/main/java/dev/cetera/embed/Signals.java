@@ -38,7 +38,7 @@ final class Signals {
                     .getMethod("handle", signalType, handlerType)
                     .invoke(null, raised, handlerType.getField("SIG_DFL").get(null));
         } catch (ReflectiveOperationException absent) {
-            throw new IllegalStateException("this JVM cannot let go of signals", absent);
+            throw new IllegalStateException("this JVM cannot reset signal handlers", absent);
         }
         kill(signal);
     }
@@ -52,7 +52,7 @@ final class Signals {
         try {
             int _ = (int) kill.invokeExact((int) ProcessHandle.current().pid(), signal);
         } catch (Throwable impossible) {
-            throw new IllegalStateException("a process cannot end itself", impossible);
+            throw new IllegalStateException("the process failed to terminate itself", impossible);
         }
     }
 

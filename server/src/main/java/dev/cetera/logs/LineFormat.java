@@ -57,7 +57,9 @@ final class LineFormat extends Formatter {
         }
         if (out.length() > MAX_CHARS) {
             out.setLength(MAX_CHARS);
-            out.append("... (cut here, the text has ").append(text.length()).append(" characters)\n");
+            out.append("... (truncated, the full text has ")
+                    .append(text.length())
+                    .append(" characters)\n");
         }
         return out.toString();
     }

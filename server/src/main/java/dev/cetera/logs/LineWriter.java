@@ -88,7 +88,7 @@ final class LineWriter extends Handler {
             long lost = dropped.sumThenReset();
             if (lost > 0) {
                 var record = new LogRecord(
-                        LogLevel.WARNING.level(), lost + " log lines were dropped, the reader is too slow");
+                        LogLevel.WARNING.level(), lost + " log lines were dropped because the output is too slow");
                 record.setLoggerName("log");
                 text.append(format.format(record));
             }

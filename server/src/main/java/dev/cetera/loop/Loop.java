@@ -40,7 +40,7 @@ public final class Loop<T> {
         this.name = name;
         this.fatal = fatal;
         this.work = _ -> {
-            throw new IllegalStateException("nobody works in loop " + name);
+            throw new IllegalStateException("no handler is set for loop " + name);
         };
     }
 

@@ -71,7 +71,7 @@ final class LineFormatTest {
         for (var text : new String[] {"x".repeat(1_000_000), "\n".repeat(1_000_000)}) {
             assertThat(line(Level.INFO, text))
                     .hasSizeLessThan(66_000)
-                    .endsWith("... (cut here, the text has 1000000 characters)\n");
+                    .endsWith("... (truncated, the full text has 1000000 characters)\n");
         }
     }
 

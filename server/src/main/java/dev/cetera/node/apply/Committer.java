@@ -204,9 +204,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// To be called when a commit has found no room.
     public static void tellWhatIsLacking(Backend backend) {
-        LOG.error(backend.path() + " has no room: it ends at index " + backend.committedIndex()
-                + ", and what follows up to index " + backend.consistentIndex()
-                + " is in the log alone. Make room; a copy of this file lacks it");
+        LOG.error(backend.path() + " is out of disk space: it ends at index " + backend.committedIndex()
+                + ", and later entries up to index " + backend.consistentIndex()
+                + " are only in the WAL. Free disk space; a copy of this file lacks them");
     }
 
     /// Whether the last commit found none.
@@ -263,7 +263,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             notPreparedAt = 0;
         } catch (IOException failed) {
             if (notPreparedAt == 0) {
-                LOG.warning("failed to make the next segment of the log (" + failed.getMessage() + ")");
+                LOG.warning("failed to preallocate the next WAL segment (" + failed.getMessage() + ")");
             }
             notPreparedAt = now;
         }

@@ -193,7 +193,7 @@ public final class Bootstrap {
         if (backend.consistentIndex() != 0) {
             // Its first entries would be taken for those that this file contains, and never be applied.
             throw new StartException("database file (" + config.backendFile() + ") holds entries up to index "
-                    + backend.consistentIndex() + ", and there is no log in " + config.logDir());
+                    + backend.consistentIndex() + ", and there is no WAL in " + config.logDir());
         }
         disk.syncDirectory(config.snapDir());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
@@ -298,9 +298,10 @@ public final class Bootstrap {
     /// from the others without a word.
     private void requireWhatWasRestored(Set<Wal.SnapshotMark> marks) throws StartException {
         if (marks.stream().anyMatch(mark -> mark.index() > 0 && mark.term() == 1)) {
-            throw new StartException("this member was restored from a backup, and its keys are lost: there is neither "
-                    + config.backendFile() + " nor the snapshot that the log in " + config.logDir()
-                    + " begins with; remove it from its cluster and add it anew, or restore the cluster again");
+            throw new StartException(
+                    "this member was restored from a backup, and its keys are lost: found neither "
+                            + config.backendFile() + " nor the snapshot that the WAL in " + config.logDir()
+                            + " begins with; remove the member from its cluster and add it again, or restore the cluster again");
         }
     }
 
@@ -332,10 +333,10 @@ public final class Bootstrap {
         }
         var initialState = new NewCluster(config, around).describe();
         if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {
-            throw new StartException("the log in " + config.logDir() + " was begun for member "
+            throw new StartException("the WAL in " + config.logDir() + " was created for member "
                     + MemberId.text(metadata.nodeId()) + " of cluster " + MemberId.text(metadata.clusterId())
-                    + " and never finished; --initial-cluster, --initial-cluster-token and"
-                    + " --initial-advertise-peer-urls describe another one");
+                    + " but bootstrap never finished; --initial-cluster, --initial-cluster-token and"
+                    + " --initial-advertise-peer-urls describe a different member");
         }
         return initialState;
     }
@@ -351,13 +352,13 @@ public final class Bootstrap {
         if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, backend, legacy))) {
             return false;
         }
-        var gap = "the log in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
+        var gap = "the WAL in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
                 + " holds entries up to index " + contained;
         if (contained - last > MAX_MISSING_ENTRIES) {
-            throw new StartException(gap + ": they don't belong together; put the log there that does, or make a new"
-                    + " member of the database with 'snapshot restore --skip-hash-check'");
+            throw new StartException(gap + ": they do not match; restore the matching WAL, or create a new"
+                    + " member from the database with 'snapshot restore --skip-hash-check'");
         }
-        LOG.warning(gap + ": one of them is older than the other. This member is alone, and goes on behind both");
+        LOG.warning(gap + ": one of them is stale. This is the only member, so it continues after both indexes");
         return true;
     }
 

@@ -136,8 +136,7 @@ final class ForceNewCluster {
                 }
             };
         } catch (MalformedException | V2FormatException damaged) {
-            throw new IOException(
-                    "entry " + entry.index() + " of the log, a change of the membership, can't be read", damaged);
+            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), damaged);
         }
     }
 

@@ -55,13 +55,13 @@ final class RemoteCluster {
         try {
             return answer.get(nanos, TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
-            throw new PeerException("no answer in time", late);
+            throw new PeerException("request timed out", late);
         } catch (ExecutionException failed) {
             var cause = failed.getCause();
             throw new PeerException(String.valueOf(cause == null ? failed.getMessage() : cause.getMessage()), failed);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new StartException("interrupted while asking the other members", stopped);
+            throw new StartException("interrupted while querying the other members", stopped);
         }
     }
 

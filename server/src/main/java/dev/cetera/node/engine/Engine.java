@@ -556,7 +556,7 @@ public final class Engine implements RaftReceiver {
     @Override
     public SnapshotSink receiveSnapshot(InstallSnapshot message) throws IOException {
         if (stopping || !inboundFilter.admit(message)) {
-            throw new IOException("the snapshot is not for this member, or it has no time for it");
+            throw new IOException("the snapshot is not for this member, or the member is busy or stopping");
         }
         // From here on there may be only a few of them.
         inboundFilter.release(message);

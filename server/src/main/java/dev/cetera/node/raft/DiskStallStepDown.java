@@ -77,8 +77,8 @@ public final class DiskStallStepDown {
             triedNanos = nowNanos;
             if (!told) {
                 told = true;
-                LOG.warning((full ? "there is no room for the backend file" : "the backend file takes nothing any more")
-                        + "; somebody else is to lead, as soon as there is a quorum without this member");
+                LOG.warning((full ? "no disk space for the backend file" : "writes to the backend file are stalled")
+                        + "; transferring leadership as soon as there is a quorum without this member");
             }
             stepAside.run();
         }

@@ -177,7 +177,7 @@ public final class InboundMessageFilter {
 
     private @Nullable String complaint(Message message) {
         if (message.from() == memberId && !message.isPassedOn()) {
-            return "ignored a message from member " + MemberId.text(message.from()) + ", which is this one";
+            return "ignored a message from member " + MemberId.text(message.from()) + ", which is this member's own ID";
         }
         if (message.to() != memberId) {
             return "ignored a message for member " + MemberId.text(message.to()) + " from member "

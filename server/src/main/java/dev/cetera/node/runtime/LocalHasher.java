@@ -60,7 +60,7 @@ final class LocalHasher implements CorruptionCheck.LocalState {
 
             @Override
             public void refused(Refusal why) {
-                LOG.warning("failed to raise the alarm CORRUPT for " + MemberId.text(member) + " (" + why.text() + ")");
+                LOG.warning("failed to raise the CORRUPT alarm for " + MemberId.text(member) + " (" + why.text() + ")");
             }
         });
     }

@@ -190,7 +190,7 @@ public final class MemberRuntime implements AutoCloseable {
         }
         try {
             if (!interrupted && !workers.awaitEnd()) {
-                LOG.warning("a long read is still running; closing under it");
+                LOG.warning("a long read is still running; closing anyway");
             }
         } catch (InterruptedException _) {
             interrupted = true;

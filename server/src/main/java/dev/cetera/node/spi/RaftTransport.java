@@ -33,12 +33,12 @@ public interface RaftTransport {
     RaftTransport NONE = new RaftTransport() {
         @Override
         public void send(List<Message> messages) {
-            throw new IllegalStateException("a message to other members, and there are none");
+            throw new IllegalStateException("cannot send a message: this member has no peers");
         }
 
         @Override
         public void sendSnapshot(OutgoingSnapshot snapshot) {
-            throw new IllegalStateException("a snapshot for other members, and there are none");
+            throw new IllegalStateException("cannot send a snapshot: this member has no peers");
         }
 
         @Override

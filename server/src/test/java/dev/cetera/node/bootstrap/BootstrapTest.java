@@ -98,7 +98,7 @@ class BootstrapTest {
         Wal.create(durable(disk), SteppedEngine.WAL, new Wal.Metadata(1, 2)).close();
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("was begun for member 1 of cluster 2 and never finished");
+                .hasMessageContaining("was created for member 1 of cluster 2 but bootstrap never finished");
     }
 
     private static FakeDisk durable(FakeDisk disk) throws IOException {
@@ -137,7 +137,7 @@ class BootstrapTest {
         }
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("holds entries up to index 5, and there is no log");
+                .hasMessageContaining("holds entries up to index 5, and there is no WAL");
     }
 
     /// CVE-2020-15113: a directory that was there before was taken whoever might read it. Refusing it would
@@ -269,7 +269,7 @@ class BootstrapTest {
         backendAt(disk, 1L << 40);
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("/data/member/snap/db holds entries up to index 1099511627776: they don't");
+                .hasMessageContaining("/data/member/snap/db holds entries up to index 1099511627776: they do not");
     }
 
     @Test
@@ -288,7 +288,7 @@ class BootstrapTest {
             assertThatThrownBy(() -> SteppedEngine.started(disk))
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("restored from a backup")
-                    .hasMessageContaining("neither /data/member/snap/db nor the snapshot that the log in"
+                    .hasMessageContaining("neither /data/member/snap/db nor the snapshot that the WAL in"
                             + " /data/member/wal begins with");
         }
     }

@@ -22,7 +22,7 @@ class RemoteClusterTest {
                 Map.of("http://a", CompletableFuture.failedFuture(new PeerException(line)), "http://b", silent)));
         assertThat(cluster.ask(List.of("http://a", "http://b"), NANOS))
                 .isEqualTo(new RemoteCluster.NotFound(
-                        List.of(line, "could not get cluster response from http://b: no answer in time")));
+                        List.of(line, "could not get cluster response from http://b: request timed out")));
     }
 
     @Test

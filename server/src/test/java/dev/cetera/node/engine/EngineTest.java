@@ -533,8 +533,9 @@ class EngineTest {
             member.put("key", "x".repeat(1_000_000));
             member.settle();
             commit(member);
-            var told = SteppedEngine.DB + " has no room: it ends at index " + end + ", and what follows up to index "
-                    + backend.consistentIndex() + " is in the log alone. Make room; a copy of this file lacks it";
+            var told = SteppedEngine.DB + " is out of disk space: it ends at index " + end
+                    + ", and later entries up to index " + backend.consistentIndex()
+                    + " are only in the WAL. Free disk space; a copy of this file lacks them";
             assertThat(lacking(log)).containsExactly(told);
             member.pass(59_000);
             commit(member);
@@ -589,7 +590,7 @@ class EngineTest {
     }
 
     private static List<String> lacking(LogLines log) {
-        return log.lines.stream().filter(line -> line.contains("has no room")).toList();
+        return log.lines.stream().filter(line -> line.contains("out of disk space")).toList();
     }
 
     @Test
