@@ -25,6 +25,10 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-util</artifactId>
+    </dependency>
     <!-- Tells clients what is served. -->
     <dependency>
       <groupId>io.grpc</groupId>
