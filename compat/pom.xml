@@ -11,4 +11,11 @@
   <artifactId>cetera-compat</artifactId>
   <name>Cetera compat</name>
   <description>What compatibility with etcd requires in every module: versions, features, and Go's text formats.</description>
+  <dependencies>
+    <dependency>
+      <groupId>dev.cetera</groupId>
+      <artifactId>cetera-api</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+  </dependencies>
 </project>

@@ -1,8 +1,8 @@
 package dev.cetera.ctl;
 
-import dev.cetera.ctl.print.RawText;
 import dev.cetera.ctl.session.Signals;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.golang.RawText;
 import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.File;

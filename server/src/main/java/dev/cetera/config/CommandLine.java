@@ -15,7 +15,8 @@ import dev.cetera.config.Config.PeerAddress;
 import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.Config.TickAdvance;
 import dev.cetera.config.Config.Verbosity;
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.golang.GoStrconv;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -144,7 +145,7 @@ public final class CommandLine {
                 var first = flags.rest().getFirst();
                 if (COMMANDS.contains(first)) {
                     throw new FatalConfigException(
-                            "the command " + GoSyntax.quote(first) + " is not served by this version");
+                            "the command " + GoStrconv.quote(first) + " is not served by this version");
                 }
                 throw contradiction("'" + first + "' is not a valid flag");
             }
@@ -192,7 +193,7 @@ public final class CommandLine {
 
     /// All else that was given is void.
     private void readFile(String path) throws ConflictException, FatalConfigException {
-        notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoSyntax.quote(path)));
+        notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
         flags = new Flags(ServerFlags.all());
         // A file has to name the mode; only flags have one by default.
         flags.put("auto-compaction-mode", "");
@@ -202,7 +203,7 @@ public final class CommandLine {
                 notes.add(new Note(
                         Weight.WARNING,
                         "etcdmain",
-                        "unknown key " + GoSyntax.quote(strange) + " in " + path + ", ignoring it"));
+                        "unknown key " + GoStrconv.quote(strange) + " in " + path + ", ignoring it"));
             }
         } catch (NoSuchFileException _) {
             throw contradiction("open " + path + ": no such file or directory");
@@ -243,7 +244,7 @@ public final class CommandLine {
                 flags.set(spec.name(), value);
             } catch (BadLiteral bad) {
                 throw new FatalConfigException(
-                        "invalid value " + GoSyntax.quote(value) + " for " + variable + ": " + message(bad));
+                        "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(bad));
             }
             note(Weight.INFO, "recognized and used environment variable " + variable + "=" + value);
             if (spec.name().equals("config-file")) {
@@ -304,7 +305,7 @@ public final class CommandLine {
         boolean srv = !flags.text("discovery-srv").isEmpty();
         var state = flags.text("initial-cluster-state");
         if (!List.of(NEW, EXISTING).contains(state)) {
-            throw contradiction("unexpected clusterState " + GoSyntax.quote(state));
+            throw contradiction("unexpected clusterState " + GoStrconv.quote(state));
         }
         boolean given =
                 flags.isSet("initial-cluster") && !flags.text("initial-cluster").isEmpty();
@@ -344,7 +345,7 @@ public final class CommandLine {
     private void checkMode() throws ConflictException {
         var mode = flags.text("auto-compaction-mode");
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
-            throw contradiction("unknown auto-compaction-mode " + GoSyntax.quote(mode));
+            throw contradiction("unknown auto-compaction-mode " + GoStrconv.quote(mode));
         }
     }
 
@@ -353,7 +354,7 @@ public final class CommandLine {
     private Retention retention() throws FatalConfigException {
         var mode = flags.text("auto-compaction-mode");
         var text = flags.text("auto-compaction-retention");
-        var number = GoSyntax.decimal(text);
+        var number = FlagValues.decimal(text);
         long value;
         if (text.isEmpty() || (number.isPresent() && number.getAsLong() >= 0)) {
             value = text.isEmpty() || mode.isEmpty() ? 0 : number.orElse(0);
@@ -366,7 +367,7 @@ public final class CommandLine {
             }
         } else {
             try {
-                value = GoSyntax.durationNanos(text);
+                value = FlagValues.durationNanos(text);
             } catch (BadLiteral bad) {
                 throw new FatalConfigException("error parsing CompactionRetention: " + message(bad));
             }
@@ -390,14 +391,14 @@ public final class CommandLine {
             if (flags.isChanged(spec.name()) && isRefused(spec.serving())) {
                 throw new FatalConfigException("--" + spec.name() + "=" + flags.text(spec.name())
                         + " is not served by this version, leave it at its default "
-                        + GoSyntax.quote(spec.fallback()));
+                        + GoStrconv.quote(spec.fallback()));
             }
         }
         if (flags.durationNanos("experimental-corrupt-check-time") < 0) {
             throw new FatalConfigException("--experimental-corrupt-check-time="
                     + flags.text("experimental-corrupt-check-time") + " is negative, expected 0s (never) or more");
         }
-        for (var gate : GoSyntax.set(flags.text("feature-gates"))) {
+        for (var gate : FlagValues.set(flags.text("feature-gates"))) {
             if (!List.of(INITIAL_CHECK + "=true", INITIAL_CHECK + "=false").contains(gate)) {
                 throw new FatalConfigException("--feature-gates=" + gate + " is not served by this version, expected "
                         + INITIAL_CHECK + "=true or false");
@@ -495,7 +496,7 @@ public final class CommandLine {
                         output(flags.text("log-output"))),
                 flags.text("metrics").equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
                 security(),
-                new Config.Web(GoSyntax.set(flags.text("cors")), GoSyntax.set(flags.text("host-whitelist"))),
+                new Config.Web(FlagValues.set(flags.text("cors")), FlagValues.set(flags.text("host-whitelist"))),
                 retention(),
                 flags.bool("online-defrag") ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
                 progressIntervalNanos(),
@@ -518,7 +519,7 @@ public final class CommandLine {
                 flags.bool("experimental-peer-skip-client-san-verification")
                         ? PeerAddress.ANY
                         : PeerAddress.MUST_BE_NAMED,
-                GoSyntax.list(flags.text("cipher-suites")),
+                FlagValues.list(flags.text("cipher-suites")),
                 flags.text("auth-token"),
                 flags.number("auth-token-ttl"));
     }
@@ -541,7 +542,7 @@ public final class CommandLine {
                 flags.bool("strict-reconfig-check") ? Caution.STRICT : Caution.NONE,
                 flags.bool("pre-vote"),
                 flags.bool("experimental-initial-corrupt-check")
-                        || GoSyntax.set(flags.text("feature-gates")).contains(INITIAL_CHECK + "=true"),
+                        || FlagValues.set(flags.text("feature-gates")).contains(INITIAL_CHECK + "=true"),
                 flags.durationNanos("experimental-corrupt-check-time"));
     }
 
@@ -553,7 +554,7 @@ public final class CommandLine {
             default ->
                 throw new FatalConfigException(
                         "embed",
-                        "unknown log-output " + GoSyntax.quote(text)
+                        "unknown log-output " + GoStrconv.quote(text)
                                 + " (only supports \"default\", \"stdout\", \"stderr\")",
                         EXIT_PANIC);
         };

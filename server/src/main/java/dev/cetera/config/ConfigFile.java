@@ -1,7 +1,7 @@
 package dev.cetera.config;
 
 import dev.cetera.config.FlagSpec.Kind;
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.YamlDocument.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -184,9 +184,9 @@ final class ConfigFile {
         if (value instanceof Value.Numeric(var text)) {
             try {
                 if (type.startsWith("uint")) {
-                    GoSyntax.unsigned(text);
+                    FlagValues.unsigned(text);
                 } else {
-                    GoSyntax.signed(text);
+                    FlagValues.signed(text);
                 }
                 return text;
             } catch (BadLiteral _) {

@@ -4,6 +4,7 @@ import dev.cetera.config.CommandLine.Note;
 import dev.cetera.config.CommandLine.Weight;
 import dev.cetera.config.Config.Addresses;
 import dev.cetera.config.Config.Bootstrap;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -36,7 +37,7 @@ final class DefaultHost {
                 notes.add(new Note(
                         Weight.INFO,
                         "etcdmain",
-                        "advertising using detected default host " + GoSyntax.quote(host),
+                        "advertising using detected default host " + GoStrconv.quote(host),
                         CommandLine.Moment.STARTING));
                 filled = config.withAddresses(new Addresses(
                         known.listenPeer(),

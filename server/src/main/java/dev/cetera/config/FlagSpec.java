@@ -1,6 +1,6 @@
 package dev.cetera.config;
 
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
 import java.util.List;
 
 /// One flag of the server program. Immutable.
@@ -37,12 +37,12 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
     void check(String value) throws BadLiteral {
         switch (kind) {
             case STRING, RETIRED -> {}
-            case BOOL -> GoSyntax.bool(value);
-            case UINT -> GoSyntax.unsigned(value);
-            case INT64 -> GoSyntax.signed(value);
+            case BOOL -> FlagValues.bool(value);
+            case UINT -> FlagValues.unsigned(value);
+            case INT64 -> FlagValues.signed(value);
             case DURATION -> {
                 try {
-                    GoSyntax.durationNanos(value);
+                    FlagValues.durationNanos(value);
                 } catch (BadLiteral _) {
                     throw new BadLiteral("parse error"); // the flag package hides which part was wrong
                 }
@@ -61,10 +61,10 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         try {
             return switch (kind) {
                 case STRING, CHOICE, RETIRED -> one.equals(other);
-                case BOOL -> GoSyntax.bool(one) == GoSyntax.bool(other);
-                case UINT -> GoSyntax.unsigned(one) == GoSyntax.unsigned(other);
-                case INT64 -> GoSyntax.signed(one) == GoSyntax.signed(other);
-                case DURATION -> GoSyntax.durationNanos(one) == GoSyntax.durationNanos(other);
+                case BOOL -> FlagValues.bool(one) == FlagValues.bool(other);
+                case UINT -> FlagValues.unsigned(one) == FlagValues.unsigned(other);
+                case INT64 -> FlagValues.signed(one) == FlagValues.signed(other);
+                case DURATION -> FlagValues.durationNanos(one) == FlagValues.durationNanos(other);
                 case URLS -> one.equals(other) || Url.list(one).equals(Url.list(other));
             };
         } catch (BadLiteral unchecked) {

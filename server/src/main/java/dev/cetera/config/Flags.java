@@ -1,6 +1,7 @@
 package dev.cetera.config;
 
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -88,7 +89,7 @@ final class Flags {
         } catch (BadLiteral bad) {
             var what = spec.isBoolean() ? "invalid boolean value " : "invalid value ";
             var where = spec.isBoolean() ? " for -" : " for flag -";
-            throw new BadFlag(what + GoSyntax.quote(value) + where + spec.name() + ": " + bad.getMessage());
+            throw new BadFlag(what + GoStrconv.quote(value) + where + spec.name() + ": " + bad.getMessage());
         }
     }
 
@@ -145,7 +146,7 @@ final class Flags {
 
     boolean bool(String name) {
         try {
-            return GoSyntax.bool(text(name));
+            return FlagValues.bool(text(name));
         } catch (BadLiteral unchecked) {
             throw new IllegalStateException(unchecked);
         }
@@ -154,8 +155,8 @@ final class Flags {
     long number(String name) {
         try {
             return spec(name).kind() == FlagSpec.Kind.INT64
-                    ? GoSyntax.signed(text(name))
-                    : GoSyntax.unsigned(text(name));
+                    ? FlagValues.signed(text(name))
+                    : FlagValues.unsigned(text(name));
         } catch (BadLiteral unchecked) {
             throw new IllegalStateException(unchecked);
         }
@@ -163,7 +164,7 @@ final class Flags {
 
     long durationNanos(String name) {
         try {
-            return GoSyntax.durationNanos(text(name));
+            return FlagValues.durationNanos(text(name));
         } catch (BadLiteral unchecked) {
             throw new IllegalStateException(unchecked);
         }

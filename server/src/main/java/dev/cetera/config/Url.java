@@ -1,6 +1,7 @@
 package dev.cetera.config;
 
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +32,7 @@ public record Url(String scheme, String host, String port) implements Comparable
         if (!form.matches()) {
             if (text.indexOf(':') > 0 && !OPAQUE.matcher(text).matches()) {
                 throw new BadLiteral(
-                        "parse " + GoSyntax.quote(text) + ": first path segment in URL cannot contain colon");
+                        "parse " + GoStrconv.quote(text) + ": first path segment in URL cannot contain colon");
             }
             throw badScheme(text);
         }

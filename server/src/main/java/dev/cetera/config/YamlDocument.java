@@ -1,7 +1,7 @@
 package dev.cetera.config;
 
 import dev.cetera.config.ConfigFile.BadFile;
-import dev.cetera.config.GoSyntax.BadLiteral;
+import dev.cetera.config.FlagValues.BadLiteral;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -150,7 +150,7 @@ final class YamlDocument {
         if (LIKE_NUMBER.matcher(text).matches()) {
             try {
                 boolean negative = text.startsWith("-");
-                long magnitude = GoSyntax.unsigned(text.replaceFirst("^[-+]", ""));
+                long magnitude = FlagValues.unsigned(text.replaceFirst("^[-+]", ""));
                 return new Value.Numeric((negative ? "-" : "") + Long.toUnsignedString(magnitude));
             } catch (BadLiteral _) {
                 return text.matches("[-+]?[0-9]+") ? rounded(text) : new Value.Text(text);

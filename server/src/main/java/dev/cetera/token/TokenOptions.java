@@ -8,6 +8,7 @@ import com.nimbusds.jose.crypto.ECDSASigner;
 import com.nimbusds.jose.crypto.ECDSAVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
+import dev.cetera.golang.GoDuration;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.security.interfaces.ECPrivateKey;
@@ -129,10 +130,21 @@ public final class TokenOptions {
         if (text == null) {
             return 0;
         }
-        long seconds = GoSpan.seconds(text);
+        long seconds = wholeSeconds(text);
         if (seconds <= 0) {
             throw invalid("ttl is not a span of time like 5m or 1h30m");
         }
         return seconds;
+    }
+
+    /// Parses a duration in whole hours, minutes and seconds, such as `300s` or `1h30m`. Returns 0 for anything else.
+    private static long wholeSeconds(String text) {
+        try {
+            return text.matches("(\\d{1,6}h)?(\\d{1,8}m)?(\\d{1,9}s)?")
+                    ? GoDuration.parse(text).toSeconds()
+                    : 0;
+        } catch (IllegalArgumentException _) {
+            return 0;
+        }
     }
 }

@@ -25,8 +25,8 @@ import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.InternalAuthenticateRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.AuthStore;
-import dev.cetera.auth.GoText;
 import dev.cetera.auth.PasswordHasher;
+import dev.cetera.golang.GoString;
 import dev.cetera.mvcc.Outcome;
 import java.util.Base64;
 import java.util.List;
@@ -139,7 +139,7 @@ final class AuthApplier {
     }
 
     private static List<String> shown(List<String> names) {
-        return names.stream().map(GoText::shown).toList();
+        return names.stream().map(GoString::shown).toList();
     }
 
     private static <T extends Message> Outcome<T> outcome(@Nullable Refusal refusal, T response) {

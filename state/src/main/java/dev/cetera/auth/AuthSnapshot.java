@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
+import dev.cetera.golang.GoString;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -83,7 +84,7 @@ public final class AuthSnapshot {
     /// By bytes, as Go compares strings.
     static int compareNames(String a, String b) {
         return Arrays.compareUnsigned(
-                GoText.bytes(a).toByteArray(), GoText.bytes(b).toByteArray());
+                GoString.bytes(a).toByteArray(), GoString.bytes(b).toByteArray());
     }
 
     // ---- questions: null is yes ----

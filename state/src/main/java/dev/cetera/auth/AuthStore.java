@@ -7,6 +7,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
+import dev.cetera.golang.GoString;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,13 +79,14 @@ public final class AuthStore {
     public static Loaded read(Stored stored) throws InvalidProtocolBufferException {
         var users = new HashMap<String, User>();
         for (var row : stored.users()) {
-            var user = GoText.read(User.newBuilder(), ByteString.copyFrom(row)).build();
-            users.put(GoText.of(user.getName()), user);
+            var user =
+                    GoString.read(User.newBuilder(), ByteString.copyFrom(row)).build();
+            users.put(GoString.of(user.getName()), user);
         }
         var roles = new HashMap<String, Role>();
         for (var row : stored.roles()) {
             var role = Role.parseFrom(row);
-            roles.put(GoText.of(role.getName()), role);
+            roles.put(GoString.of(role.getName()), role);
         }
         var flag = stored.settings().get(ENABLED);
         var number = stored.settings().get(REVISION);
@@ -184,7 +186,7 @@ public final class AuthStore {
         if (refusal != null) {
             return refusal;
         }
-        put(User.newBuilder().setName(GoText.bytes(name)).setPassword(hash).build());
+        put(User.newBuilder().setName(GoString.bytes(name)).setPassword(hash).build());
         changed();
         return null;
     }
@@ -282,7 +284,7 @@ public final class AuthStore {
         if (roles.containsKey(name)) {
             return Refusal.ROLE_EXISTS;
         }
-        put(Role.newBuilder().setName(GoText.bytes(name)).build());
+        put(Role.newBuilder().setName(GoString.bytes(name)).build());
         changed();
         return null;
     }
@@ -365,7 +367,7 @@ public final class AuthStore {
             return Refusal.AUTH_FAILED;
         }
         // What is no text can't be sent on as the name of who asks.
-        if (!token.isEmpty() && GoText.isText(name)) {
+        if (!token.isEmpty() && GoString.isText(name)) {
             tokenListener.opened(token, name);
         }
         return null;
@@ -397,17 +399,17 @@ public final class AuthStore {
 
     private void put(User user) {
         var more = new HashMap<>(users);
-        more.put(GoText.of(user.getName()), user);
+        more.put(GoString.of(user.getName()), user);
         users = more;
         rows.store(Table.USERS, user.getName().toByteArray(), encoded(user));
     }
 
     private static byte[] encoded(User user) {
-        if (user.getRolesList().stream().allMatch(GoText::isText)) {
+        if (user.getRolesList().stream().allMatch(GoString::isText)) {
             return user.toByteArray();
         }
         var names = UnknownFieldSet.Field.newBuilder();
-        user.getRolesList().forEach(role -> names.addLengthDelimited(GoText.bytes(role)));
+        user.getRolesList().forEach(role -> names.addLengthDelimited(GoString.bytes(role)));
         return user.toBuilder()
                 .clearRoles()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -419,7 +421,7 @@ public final class AuthStore {
 
     private void put(Role role) {
         var more = new HashMap<>(roles);
-        more.put(GoText.of(role.getName()), role);
+        more.put(GoString.of(role.getName()), role);
         roles = more;
         rows.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
     }
@@ -434,6 +436,6 @@ public final class AuthStore {
     }
 
     private static byte[] bytes(String text) {
-        return GoText.bytes(text).toByteArray();
+        return GoString.bytes(text).toByteArray();
     }
 }

@@ -3,6 +3,7 @@ package dev.cetera.auth;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
+import dev.cetera.golang.GoString;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
@@ -36,12 +37,12 @@ public final class Bcrypt implements PasswordHasher {
 
     @Override
     public ByteString hash(String password) {
-        return ByteString.copyFrom(hasher.hash(cost, GoText.bytes(password).toByteArray()));
+        return ByteString.copyFrom(hasher.hash(cost, GoString.bytes(password).toByteArray()));
     }
 
     @Override
     public boolean matches(ByteString hash, String password) {
-        return !hash.isEmpty() && verifier.verify(GoText.bytes(password).toByteArray(), hash.toByteArray()).verified;
+        return !hash.isEmpty() && verifier.verify(GoString.bytes(password).toByteArray(), hash.toByteArray()).verified;
     }
 
     @Override

@@ -3,7 +3,7 @@ package dev.cetera.cluster;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import dev.cetera.v2.GoJson;
+import dev.cetera.golang.GoJson;
 import dev.cetera.v2.V2FormatException;
 import java.io.IOException;
 import java.io.StringReader;

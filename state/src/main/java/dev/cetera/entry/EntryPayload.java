@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
-import dev.cetera.auth.GoText;
+import dev.cetera.golang.GoString;
 
 /// The data of a normal log entry, understood.
 public sealed interface EntryPayload {
@@ -46,7 +46,7 @@ public sealed interface EntryPayload {
             return InternalRaftRequest.parser().parseFrom(limited(data));
         } catch (InvalidProtocolBufferException _) {
             // Most likely a name or a password: text to us, and any bytes to Go.
-            return GoText.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
+            return GoString.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
                     .build();
         }
     }

@@ -1,5 +1,6 @@
 package dev.cetera.v2;
 
+import dev.cetera.golang.GoJson;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;

@@ -1,6 +1,6 @@
 package dev.cetera.ctl.line;
 
-import dev.cetera.ctl.print.GoText;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -185,8 +185,8 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
             } catch (IllegalArgumentException e) {
                 var named =
                         flag.shorthand().isEmpty() ? "--" + flag.name() : "-" + flag.shorthand() + ", --" + flag.name();
-                throw new UsageException(
-                        "invalid argument " + GoText.quoted(value) + " for \"" + named + "\" flag: " + e.getMessage());
+                throw new UsageException("invalid argument " + GoStrconv.quote(value) + " for \"" + named + "\" flag: "
+                        + e.getMessage());
             }
         }
     }
@@ -206,7 +206,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
         /// In etcdctl's words.
         public List<String> explained(String program) {
             var error = new ArrayList<String>();
-            error.add("Error: unknown command " + GoText.quoted(word) + " for \"" + program + "\"");
+            error.add("Error: unknown command " + GoStrconv.quote(word) + " for \"" + program + "\"");
             if (!similar.isEmpty()) {
                 error.add("");
                 error.add("Did you mean this?");

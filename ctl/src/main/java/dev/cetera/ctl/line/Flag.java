@@ -1,7 +1,7 @@
 package dev.cetera.ctl.line;
 
-import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.GoText;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoStrconv;
 
 /// One flag that a command takes. Immutable.
 ///
@@ -44,9 +44,9 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
     /// @throws IllegalArgumentException in Go's words, if `value` is not of this kind
     void check(String value) {
         switch (kind) {
-            case BOOL -> GoNumbers.parseBool(value);
-            case INT -> GoNumbers.parseLong(value, 0);
-            case DURATION -> GoNumbers.parseDuration(value);
+            case BOOL -> GoStrconv.parseBool(value);
+            case INT -> GoStrconv.parseInt(value, 0);
+            case DURATION -> GoDuration.parse(value);
             case TEXT, LIST -> {}
         }
     }
@@ -54,7 +54,7 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
     /// As help pages show it.
     String described() {
         var value = switch (kind) {
-            case TEXT -> GoText.quoted(initial);
+            case TEXT -> GoStrconv.quote(initial);
             case LIST -> "[" + initial + "]";
             default -> initial;
         };

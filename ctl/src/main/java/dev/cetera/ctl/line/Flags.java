@@ -1,7 +1,8 @@
 package dev.cetera.ctl.line;
 
-import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.RawText;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.golang.RawText;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -40,15 +41,15 @@ public final class Flags {
     }
 
     public boolean is(String name) {
-        return GoNumbers.parseBool(text(name));
+        return GoStrconv.parseBool(text(name));
     }
 
     public long number(String name) {
-        return GoNumbers.parseLong(text(name), 0);
+        return GoStrconv.parseInt(text(name), 0);
     }
 
     public Duration duration(String name) {
-        return GoNumbers.parseDuration(text(name));
+        return GoDuration.parse(text(name));
     }
 
     /// Behind a comma at the end there is nothing more.

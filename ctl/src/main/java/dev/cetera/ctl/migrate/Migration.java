@@ -1,6 +1,6 @@
 package dev.cetera.ctl.migrate;
 
-import dev.cetera.ctl.print.GoJson;
+import dev.cetera.ctl.print.JsonPrinter;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -76,7 +76,7 @@ public record Migration(Backend backend, long upTo) {
     }
 
     static String json(V2Node node) {
-        var json = new GoJson().open().name("key").text(node.key());
+        var json = new JsonPrinter().open().name("key").text(node.key());
         if (node.value() != null) {
             json.name("value").text(node.value());
         }

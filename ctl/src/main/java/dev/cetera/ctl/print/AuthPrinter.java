@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
 import dev.cetera.api.etcdserverpb.AuthRoleListResponse;
 import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
 import dev.cetera.api.etcdserverpb.AuthUserListResponse;
+import dev.cetera.golang.GoStrconv;
 import java.util.stream.Collectors;
 
 /// Formats responses about users and roles.
@@ -30,7 +31,7 @@ public final class AuthPrinter {
                 .withFields(out -> {
                     Printable.header(out, answer.getHeader());
                     out.line(answer.getRolesList().stream()
-                            .map(role -> " " + GoText.quoted(role))
+                            .map(role -> " " + GoStrconv.quote(role))
                             .collect(Collectors.joining("", "\"Roles\" :", "")));
                 });
     }
@@ -47,8 +48,8 @@ public final class AuthPrinter {
                     Printable.header(out, answer.getHeader());
                     for (var each : answer.getPermList()) {
                         out.field("PermType", " " + each.getPermType().name());
-                        out.field("Key", GoText.quoted(each.getKey()));
-                        out.field("RangeEnd", GoText.quoted(each.getRangeEnd()));
+                        out.field("Key", GoStrconv.quote(each.getKey()));
+                        out.field("RangeEnd", GoStrconv.quote(each.getRangeEnd()));
                     }
                 });
     }

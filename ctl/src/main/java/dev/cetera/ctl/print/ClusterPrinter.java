@@ -9,6 +9,9 @@ import dev.cetera.api.etcdserverpb.MemberRemoveResponse;
 import dev.cetera.api.etcdserverpb.MemberUpdateResponse;
 import dev.cetera.api.etcdserverpb.MoveLeaderResponse;
 import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoHumanize;
+import dev.cetera.golang.GoStrconv;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -18,26 +21,26 @@ public final class ClusterPrinter {
     private ClusterPrinter() {}
 
     public static Printable added(MemberAddResponse answer) {
-        var text = "Member " + GoNumbers.padded(answer.getMember().getID()) + " added to cluster "
-                + GoNumbers.padded(answer.getHeader().getClusterId());
+        var text = "Member " + HexIds.padded(answer.getMember().getID()) + " added to cluster "
+                + HexIds.padded(answer.getHeader().getClusterId());
         return Printable.of(answer, out -> out.line(text));
     }
 
     public static Printable removed(long id, MemberRemoveResponse answer) {
-        var text = "Member " + GoNumbers.padded(id) + " removed from cluster "
-                + GoNumbers.padded(answer.getHeader().getClusterId());
+        var text = "Member " + HexIds.padded(id) + " removed from cluster "
+                + HexIds.padded(answer.getHeader().getClusterId());
         return Printable.of(answer, out -> out.line(text));
     }
 
     public static Printable updated(long id, MemberUpdateResponse answer) {
-        var text = "Member " + GoNumbers.padded(id) + " updated in cluster "
-                + GoNumbers.padded(answer.getHeader().getClusterId());
+        var text = "Member " + HexIds.padded(id) + " updated in cluster "
+                + HexIds.padded(answer.getHeader().getClusterId());
         return Printable.of(answer, out -> out.line(text));
     }
 
     public static Printable promoted(long id, MemberPromoteResponse answer) {
-        var text = "Member " + GoNumbers.padded(id) + " promoted in cluster "
-                + GoNumbers.padded(answer.getHeader().getClusterId());
+        var text = "Member " + HexIds.padded(id) + " promoted in cluster "
+                + HexIds.padded(answer.getHeader().getClusterId());
         return Printable.of(answer, out -> out.line(text));
     }
 
@@ -58,9 +61,9 @@ public final class ClusterPrinter {
                     Printable.header(out, answer.getHeader());
                     for (var member : answer.getMembersList()) {
                         out.field("ID", Long.toUnsignedString(member.getID()));
-                        out.field("Name", GoText.quoted(member.getName()));
-                        member.getPeerURLsList().forEach(url -> out.field("PeerURL", GoText.quoted(url)));
-                        member.getClientURLsList().forEach(url -> out.field("ClientURL", GoText.quoted(url)));
+                        out.field("Name", GoStrconv.quote(member.getName()));
+                        member.getPeerURLsList().forEach(url -> out.field("PeerURL", GoStrconv.quote(url)));
+                        member.getClientURLsList().forEach(url -> out.field("ClientURL", GoStrconv.quote(url)));
                         out.line("");
                     }
                 });
@@ -85,20 +88,19 @@ public final class ClusterPrinter {
                         .map(each -> List.of(
                                 each.endpoint(),
                                 String.valueOf(each.isGood()),
-                                GoNumbers.duration(each.took()),
+                                GoDuration.text(each.took()),
                                 each.error()))
                         .toList());
         return new Printable(
                 out -> all.forEach(each -> complaints.line(each.endpoint()
                         + (each.isGood()
-                                ? " is healthy: successfully committed proposal: took = "
-                                        + GoNumbers.duration(each.took())
+                                ? " is healthy: successfully committed proposal: took = " + GoDuration.text(each.took())
                                 : " is unhealthy: failed to commit proposal: " + each.error()))),
                 out -> {
                     for (var each : all) {
-                        out.field("Endpoint", GoText.quoted(each.endpoint()));
+                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
                         out.field("Health", each.isGood());
-                        out.field("Took", GoNumbers.duration(each.took()));
+                        out.field("Took", GoDuration.text(each.took()));
                         out.field("Error", each.error());
                         out.line("");
                     }
@@ -109,14 +111,14 @@ public final class ClusterPrinter {
     }
 
     private static String json(Health each) {
-        var json = new GoJson()
+        var json = new JsonPrinter()
                 .open()
                 .name("endpoint")
                 .text(each.endpoint())
                 .name("health")
                 .raw(each.isGood())
                 .name("took")
-                .text(GoNumbers.duration(each.took()));
+                .text(GoDuration.text(each.took()));
         if (!each.isGood()) {
             json.name("error").text(each.error());
         }
@@ -135,7 +137,7 @@ public final class ClusterPrinter {
                 out -> all.forEach(each -> fields(out, each)),
                 table,
                 () -> all.stream()
-                        .map(each -> new GoJson()
+                        .map(each -> new JsonPrinter()
                                 .open()
                                 .name("Endpoint")
                                 .text(each.endpoint())
@@ -154,7 +156,7 @@ public final class ClusterPrinter {
                 each.endpoint(),
                 Long.toHexString(id),
                 answer.getVersion(),
-                GoNumbers.size(answer.getDbSize()),
+                GoHumanize.bytes(answer.getDbSize()),
                 String.valueOf(answer.getLeader() == id),
                 Long.toUnsignedString(answer.getRaftTerm()),
                 Long.toUnsignedString(answer.getRaftIndex()));
@@ -163,12 +165,12 @@ public final class ClusterPrinter {
     private static void fields(Output out, Status each) {
         var answer = each.answer();
         Printable.header(out, answer.getHeader());
-        out.field("Version", GoText.quoted(answer.getVersion()));
+        out.field("Version", GoStrconv.quote(answer.getVersion()));
         out.field("DBSize", answer.getDbSize());
         out.field("Leader", Long.toUnsignedString(answer.getLeader()));
         out.field("RaftIndex", Long.toUnsignedString(answer.getRaftIndex()));
         out.field("RaftTerm", Long.toUnsignedString(answer.getRaftTerm()));
-        out.field("Endpoint", GoText.quoted(each.endpoint()));
+        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
         out.line("");
     }
 
@@ -188,14 +190,14 @@ public final class ClusterPrinter {
                 out -> {
                     for (var each : all) {
                         Printable.header(out, each.answer().getHeader());
-                        out.field("Endpoint", GoText.quoted(each.endpoint()));
+                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
                         out.field("Hash", Integer.toUnsignedString(each.answer().getHash()));
                         out.line("");
                     }
                 },
                 table,
                 () -> all.stream()
-                        .map(each -> new GoJson()
+                        .map(each -> new JsonPrinter()
                                 .open()
                                 .name("Endpoint")
                                 .text(each.endpoint())

@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -87,7 +88,7 @@ public final class KeyPrinter {
             case RESPONSE_RANGE -> fields(out, each.getResponseRange());
             case RESPONSE_PUT -> fields(out, each.getResponsePut());
             case RESPONSE_DELETE_RANGE -> fields(out, each.getResponseDeleteRange());
-            case RESPONSE_TXN, RESPONSE_NOT_SET -> out.field("Unknown", GoText.quoted(""));
+            case RESPONSE_TXN, RESPONSE_NOT_SET -> out.field("Unknown", GoStrconv.quote(""));
         }
     }
 
@@ -126,10 +127,10 @@ public final class KeyPrinter {
 
     private static String json(WatchResponse answer) {
         List<String> events = new ArrayList<>();
-        answer.getEventsList().forEach(event -> events.add(GoJson.of(event)));
+        answer.getEventsList().forEach(event -> events.add(JsonPrinter.of(event)));
         // A member said so of a compaction; all else that ends a watch without events is the client's own doing.
         var none = answer.getCompactRevision() != 0 ? "[]" : "null";
-        return new GoJson()
+        return new JsonPrinter()
                 .open()
                 .name("Header")
                 .message(answer.getHeader())
@@ -146,11 +147,11 @@ public final class KeyPrinter {
     }
 
     private static void fields(Output out, String prefix, KeyValue pair) {
-        out.field(prefix + "Key", GoText.quoted(pair.getKey()));
+        out.field(prefix + "Key", GoStrconv.quote(pair.getKey()));
         out.field(prefix + "CreateRevision", pair.getCreateRevision());
         out.field(prefix + "ModRevision", pair.getModRevision());
         out.field(prefix + "Version", pair.getVersion());
-        out.field(prefix + "Value", GoText.quoted(pair.getValue()));
+        out.field(prefix + "Value", GoStrconv.quote(pair.getValue()));
         out.field(prefix + "Lease", pair.getLease());
     }
 }

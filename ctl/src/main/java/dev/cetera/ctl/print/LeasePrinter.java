@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.LeaseLeasesResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.golang.GoStrconv;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -18,8 +19,8 @@ public final class LeasePrinter {
     public static Printable granted(LeaseGrantResponse answer) {
         return Printable.of(
                         answer,
-                        out -> out.line("lease " + GoNumbers.lease(answer.getID()) + " granted with TTL("
-                                + answer.getTTL() + "s)"))
+                        out -> out.line("lease " + HexIds.lease(answer.getID()) + " granted with TTL(" + answer.getTTL()
+                                + "s)"))
                 .withFields(out -> fields(out, answer.getHeader(), answer.getID(), answer.getTTL()))
                 .withJson(() -> headed(answer.getHeader())
                         .name("ID")
@@ -34,13 +35,13 @@ public final class LeasePrinter {
     }
 
     public static Printable revoked(long id, LeaseRevokeResponse answer) {
-        return Printable.headed(answer, answer.getHeader(), "lease " + GoNumbers.lease(id) + " revoked");
+        return Printable.headed(answer, answer.getHeader(), "lease " + HexIds.lease(id) + " revoked");
     }
 
     public static Printable kept(LeaseKeepAliveResponse answer) {
         return Printable.of(
                         answer,
-                        out -> out.line("lease " + GoNumbers.lease(answer.getID()) + " keepalived with TTL("
+                        out -> out.line("lease " + HexIds.lease(answer.getID()) + " keepalived with TTL("
                                 + answer.getTTL() + ")"))
                 .withFields(out -> fields(out, answer.getHeader(), answer.getID(), answer.getTTL()))
                 .withJson(() -> headed(answer.getHeader())
@@ -64,7 +65,7 @@ public final class LeasePrinter {
                 .withFields(out -> {
                     fields(out, answer.getHeader(), answer.getID(), answer.getTTL());
                     out.field("GrantedTTL", answer.getGrantedTTL());
-                    answer.getKeysList().forEach(key -> out.field("Key", GoText.quoted(key)));
+                    answer.getKeysList().forEach(key -> out.field("Key", GoStrconv.quote(key)));
                 })
                 .withJson(() -> headed(answer.getHeader())
                         .name("id")
@@ -81,7 +82,7 @@ public final class LeasePrinter {
     }
 
     private static String told(LeaseTimeToLiveResponse answer, Keys keys) {
-        var lease = "lease " + GoNumbers.lease(answer.getID());
+        var lease = "lease " + HexIds.lease(answer.getID());
         if (answer.getGrantedTTL() == 0 && answer.getTTL() == -1) {
             return lease + " already expired";
         }
@@ -98,14 +99,14 @@ public final class LeasePrinter {
         return all.isEmpty()
                 ? "null"
                 : all.stream()
-                        .map(each -> new GoJson().base64(each).toString())
+                        .map(each -> new JsonPrinter().base64(each).toString())
                         .collect(Collectors.joining(",", "[", "]"));
     }
 
     public static Printable list(LeaseLeasesResponse answer) {
         return Printable.of(answer, out -> {
                     out.line("found " + answer.getLeasesCount() + " leases");
-                    answer.getLeasesList().forEach(lease -> out.line(GoNumbers.lease(lease.getID())));
+                    answer.getLeasesList().forEach(lease -> out.line(HexIds.lease(lease.getID())));
                 })
                 .withFields(out -> {
                     Printable.header(out, answer.getHeader());
@@ -121,8 +122,8 @@ public final class LeasePrinter {
                 .withProtobuf(answer.getHeader()::toByteString);
     }
 
-    private static GoJson headed(ResponseHeader header) {
-        return new GoJson().open().fields(header);
+    private static JsonPrinter headed(ResponseHeader header) {
+        return new JsonPrinter().open().fields(header);
     }
 
     private static void fields(Output out, ResponseHeader header, long id, long ttl) {

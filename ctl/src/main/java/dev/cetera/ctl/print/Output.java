@@ -2,6 +2,7 @@ package dev.cetera.ctl.print;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.golang.GoStrconv;
 import java.io.PrintStream;
 
 /// The destination of a command's result. Keys and values are written as raw bytes. Immutable; lines from different
@@ -60,7 +61,7 @@ public final class Output {
 
     private void lineOf(ByteString content) {
         if (bytes == Bytes.HEX) {
-            line(GoText.hex(content));
+            line(GoStrconv.hex(content));
         } else {
             raw(content.concat(ByteString.copyFromUtf8("\n")));
         }

@@ -31,7 +31,7 @@ public record Printable(
 
     /// What a member answered.
     public static Printable of(Message message, Lines simple) {
-        return new Printable(simple, null, null, () -> GoJson.of(message), message::toByteString);
+        return new Printable(simple, null, null, () -> JsonPrinter.of(message), message::toByteString);
     }
 
     /// What a member answered with nothing but a header.

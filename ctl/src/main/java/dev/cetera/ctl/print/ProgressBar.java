@@ -1,6 +1,7 @@
 package dev.cetera.ctl.print;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.golang.GoDuration;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
@@ -116,6 +117,6 @@ public final class ProgressBar implements AutoCloseable {
             return "";
         }
         double shown = stage == Stage.ENDED ? nanos : (double) nanos / done * Math.max(0, total - done);
-        return " " + GoNumbers.duration(Duration.ofSeconds((long) (shown / 1e9)));
+        return " " + GoDuration.text(Duration.ofSeconds((long) (shown / 1e9)));
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.print;
 
+import dev.cetera.golang.GoHumanize;
 import java.util.List;
 
 /// Formats the status of snapshot files.
@@ -13,7 +14,7 @@ public final class SnapshotPrinter {
                         Long.toHexString(hash),
                         String.valueOf(revision),
                         String.valueOf(totalKeys),
-                        GoNumbers.size(totalSize))));
+                        GoHumanize.bytes(totalSize))));
         return new Printable(
                 out -> table.simple().forEach(out::line),
                 out -> {

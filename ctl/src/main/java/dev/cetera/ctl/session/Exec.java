@@ -1,7 +1,7 @@
 package dev.cetera.ctl.session;
 
-import dev.cetera.ctl.print.GoText;
-import dev.cetera.ctl.print.RawText;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.golang.RawText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +63,7 @@ public final class Exec {
             var program = command.getFirst();
             return program.contains("/")
                     ? "fork/exec " + program + ": no such file or directory"
-                    : "exec: " + GoText.quoted(program) + ": executable file not found in $PATH";
+                    : "exec: " + GoStrconv.quote(program) + ": executable file not found in $PATH";
         }
     }
 }

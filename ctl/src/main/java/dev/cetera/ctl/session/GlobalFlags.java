@@ -4,8 +4,8 @@ import dev.cetera.client.Client;
 import dev.cetera.client.transport.TransportConfig;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
-import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.rpc.Target;
+import dev.cetera.golang.GoDuration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +86,7 @@ public final class GlobalFlags {
     private static String told(Flag flag, Flags flags) {
         return switch (flag.kind()) {
             case LIST -> "[" + flags.text(flag.name()) + "]";
-            case DURATION -> GoNumbers.duration(flags.duration(flag.name()));
+            case DURATION -> GoDuration.text(flags.duration(flag.name()));
             case BOOL -> String.valueOf(flags.is(flag.name()));
             case TEXT, INT ->
                 flag.name().equals("user") ? flags.text("user").replaceFirst(":.*", "") : flags.text(flag.name());

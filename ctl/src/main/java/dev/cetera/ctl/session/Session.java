@@ -8,15 +8,15 @@ import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.print.Format;
-import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.print.Output;
 import dev.cetera.ctl.print.Printable;
 import dev.cetera.ctl.print.ProgressBar;
-import dev.cetera.ctl.print.RawText;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.golang.RawText;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
@@ -285,7 +285,7 @@ public final class Session implements AutoCloseable {
     public static long number(String text, ExitCode exit, String before, String after, int radix)
             throws CommandException {
         try {
-            return GoNumbers.parseLong(text, radix);
+            return GoStrconv.parseInt(text, radix);
         } catch (IllegalArgumentException e) {
             throw new CommandException(exit, before + e.getMessage() + after);
         }

@@ -1,5 +1,6 @@
 package dev.cetera.http.json;
 
+import dev.cetera.golang.GoJson;
 import io.grpc.Status;
 import java.util.Locale;
 
@@ -81,7 +82,7 @@ enum Dialect {
     }
 
     private static String member(String name, String value, String end) {
-        return value.isEmpty() ? "" : "\"" + name + "\":" + JsonText.string(value) + end;
+        return value.isEmpty() ? "" : "\"" + name + "\":" + GoJson.quote(value) + end;
     }
 
     private static String code(Status status) {

@@ -4,7 +4,9 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
+import dev.cetera.golang.GoJson;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;
@@ -90,7 +92,7 @@ final class JsonMessageWriter {
                 if (array != null) {
                     out.writeByte(']');
                 }
-                JsonText.ascii(out, begun ? "}" : "{}");
+                ByteBufUtil.writeAscii(out, begun ? "}" : "{}");
                 return false;
             }
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
@@ -110,9 +112,9 @@ final class JsonMessageWriter {
             if (array != null) {
                 out.writeByte(']');
             }
-            JsonText.ascii(out, begun ? ",\"" : "{\"");
-            JsonText.ascii(out, field.getName());
-            JsonText.ascii(out, field.isRepeated() ? "\":[" : "\":");
+            ByteBufUtil.writeAscii(out, begun ? ",\"" : "{\"");
+            ByteBufUtil.writeAscii(out, field.getName());
+            ByteBufUtil.writeAscii(out, field.isRepeated() ? "\":[" : "\":");
             array = field.isRepeated() ? field : null;
             begun = true;
         }
@@ -131,16 +133,16 @@ final class JsonMessageWriter {
                 out.writeBytes(Base64.getEncoder().encode(in.readByteBuffer()));
                 out.writeByte('"');
             }
-            case STRING -> JsonText.string(out, in.readString());
-            case INT64 -> JsonText.ascii(out, "\"" + in.readInt64() + "\"");
-            case UINT64 -> JsonText.ascii(out, "\"" + Long.toUnsignedString(in.readUInt64()) + "\"");
-            case INT32 -> JsonText.ascii(out, Integer.toString(in.readInt32()));
-            case UINT32 -> JsonText.ascii(out, Integer.toUnsignedString(in.readUInt32()));
-            case BOOL -> JsonText.ascii(out, Boolean.toString(in.readBool()));
+            case STRING -> ByteBufUtil.writeUtf8(out, GoJson.quote(in.readString()));
+            case INT64 -> ByteBufUtil.writeAscii(out, "\"" + in.readInt64() + "\"");
+            case UINT64 -> ByteBufUtil.writeAscii(out, "\"" + Long.toUnsignedString(in.readUInt64()) + "\"");
+            case INT32 -> ByteBufUtil.writeAscii(out, Integer.toString(in.readInt32()));
+            case UINT32 -> ByteBufUtil.writeAscii(out, Integer.toUnsignedString(in.readUInt32()));
+            case BOOL -> ByteBufUtil.writeAscii(out, Boolean.toString(in.readBool()));
             case ENUM -> {
                 int number = in.readEnum();
                 var known = field.getEnumType().findValueByNumber(number);
-                JsonText.ascii(out, known == null ? Integer.toString(number) : "\"" + known.getName() + "\"");
+                ByteBufUtil.writeAscii(out, known == null ? Integer.toString(number) : "\"" + known.getName() + "\"");
             }
             default -> throw new IOException("unsupported field in a response: " + field.getFullName());
         }

@@ -1,7 +1,9 @@
 package dev.cetera.http.json;
 
+import dev.cetera.golang.GoJson;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
@@ -199,7 +201,7 @@ final class JsonResponse {
         var out = ctx.alloc().buffer();
         int enough = route.answersMany() ? PIECE_OF_STREAM : PIECE;
         if (!message.isBegun() && route.answersMany()) {
-            JsonText.ascii(out, "{\"result\":");
+            ByteBufUtil.writeAscii(out, "{\"result\":");
         }
         try {
             while (!message.isOver() && !message.isWaiting() && out.readableBytes() < enough) {
@@ -218,7 +220,7 @@ final class JsonResponse {
             return;
         }
         if (route.answersMany()) {
-            JsonText.ascii(out, "}\n");
+            ByteBufUtil.writeAscii(out, "}\n");
             send(out);
             return;
         }
@@ -277,8 +279,8 @@ final class JsonResponse {
             responseSink.begin(http, headers());
         }
         text("{\"error\":{\"grpc_code\":" + status.getCode().value() + ",\"http_code\":" + http + ",\"message\":"
-                + JsonText.string(route.dialect().streamText(status)) + ",\"http_status\":"
-                + JsonText.string(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}");
+                + GoJson.quote(route.dialect().streamText(status)) + ",\"http_status\":"
+                + GoJson.quote(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}");
         responseSink.end(Map.of());
     }
 

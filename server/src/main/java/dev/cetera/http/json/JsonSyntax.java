@@ -1,8 +1,8 @@
 package dev.cetera.http.json;
 
+import dev.cetera.golang.GoStrconv;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
-import java.util.Locale;
 
 /// Validates JSON syntax and reports errors with the messages of Go's parser, which etcd's clients receive. Nesting
 /// costs one bit per level and uses no recursion. Confined to one thread.
@@ -236,29 +236,11 @@ final class JsonSyntax {
         return switch (c) {
             case '\'' -> "'\\''";
             case '"' -> "'\"'";
-            default -> "'" + escaped(c & 0xff) + "'";
+            default -> {
+                var quoted = GoStrconv.quote(Character.toString(c & 0xff));
+                yield "'" + quoted.substring(1, quoted.length() - 1) + "'";
+            }
         };
-    }
-
-    /// A character of Latin-1 as Go shows it in quotes.
-    private static String escaped(int c) {
-        int known = "\u0007\b\f\n\r\t\u000b\\\"".indexOf(c);
-        if (known >= 0) {
-            return "\\" + "abfnrtv\\\"".charAt(known);
-        }
-        if (c < ' ' || c == 0x7f) {
-            return String.format(Locale.ROOT, "\\x%02x", c);
-        }
-        return (c > 0x7f && c <= 0xa0) || c == 0xad
-                ? String.format(Locale.ROOT, "\\u%04x", c)
-                : String.valueOf((char) c);
-    }
-
-    /// A text in quotes, as Go shows it.
-    static String quoted(String what) {
-        var out = new StringBuilder("\"");
-        what.codePoints().forEach(c -> out.append(c <= 0xff ? escaped(c) : Character.toString(c)));
-        return out.append('"').toString();
     }
 
     static String utf8(byte[] text, int from, int end) {

@@ -8,6 +8,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.Message;
+import dev.cetera.golang.GoBase64;
+import dev.cetera.golang.GoStrconv;
 import dev.cetera.http.json.JsonCursor.Kind;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -169,7 +171,12 @@ final class RequestReader {
     private static @Nullable ByteString bytes(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
-            return ByteString.copyFrom(GoBase64.decode(in.string()));
+            var text = in.string();
+            try {
+                return ByteString.copyFrom(GoBase64.decode(text));
+            } catch (IllegalArgumentException invalid) {
+                throw new MalformedRequestException(String.valueOf(invalid.getMessage()));
+            }
         }
         if (kind != Kind.ARRAY) {
             onlyNull(in, kind, "[]uint8");
@@ -272,7 +279,7 @@ final class RequestReader {
             var wanted = in.raw();
             var value = type.findValueByName(wanted);
             if (value == null) {
-                throw new MalformedRequestException("unknown value " + JsonSyntax.quoted(wanted) + " for enum " + name);
+                throw new MalformedRequestException("unknown value " + GoStrconv.quote(wanted) + " for enum " + name);
             }
             return value;
         }

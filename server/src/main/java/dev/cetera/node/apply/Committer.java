@@ -1,7 +1,7 @@
 package dev.cetera.node.apply;
 
-import dev.cetera.config.GoDuration;
 import dev.cetera.disk.DiskFullException;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;

@@ -1,6 +1,6 @@
 package dev.cetera.node.raft;
 
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.raft.Message;

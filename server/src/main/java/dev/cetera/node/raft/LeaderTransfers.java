@@ -2,7 +2,7 @@ package dev.cetera.node.raft;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;

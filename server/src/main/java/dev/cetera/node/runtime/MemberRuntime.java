@@ -1,7 +1,7 @@
 package dev.cetera.node.runtime;
 
-import dev.cetera.config.GoDuration;
 import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.CoalescingTicker;
 import dev.cetera.loop.Loop;

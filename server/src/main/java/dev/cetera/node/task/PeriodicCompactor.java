@@ -1,6 +1,6 @@
 package dev.cetera.node.task;
 
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;

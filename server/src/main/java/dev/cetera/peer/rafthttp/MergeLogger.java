@@ -1,7 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;

@@ -2,7 +2,7 @@ package dev.cetera.peer.rafthttp;
 
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.time.DateTimeException;

@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
-import dev.cetera.config.GoDuration;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoHumanize;
 import dev.cetera.node.spi.RaftReceiver.SnapshotSink;
 import dev.cetera.peer.codec.MessageFrameReader;
 import dev.cetera.raft.Message;
@@ -155,7 +156,7 @@ final class SnapshotExchange implements Exchange {
 
     private void receive(Message.InstallSnapshot install, int messageSize) {
         var shown = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
-                + ", raft message size: " + ByteSizes.bytes(messageSize);
+                + ", raft message size: " + GoHumanize.bytes(messageSize);
         around.log().info("receiving database snapshot [" + shown + "]");
         around.meters().snapshotReceiving(install.from());
         @Nullable String failure = null;
@@ -183,7 +184,7 @@ final class SnapshotExchange implements Exchange {
             around.meters().received(install.from(), bytes);
             around.log()
                     .info("successfully received and saved database snapshot [" + shown + ", db size: "
-                            + ByteSizes.bytes(bytes) + ", took: " + GoDuration.text(took) + "]");
+                            + GoHumanize.bytes(bytes) + ", took: " + GoDuration.text(took) + "]");
         }
         end(failure, cut);
     }

@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.golang.GoHumanize;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.peer.client.PeerUrl;
@@ -72,7 +73,7 @@ final class SnapshotSender {
         long total = messageSize + snapshot.database().size();
         around.log()
                 .info("start to send database snapshot [index: " + index + ", to " + shown() + ", size "
-                        + ByteSizes.bytes(total) + "]...");
+                        + GoHumanize.bytes(total) + "]...");
         var url = picker.pick();
         var failure = post(url, snapshot, messageSize);
         closeSource(snapshot);

@@ -15,7 +15,6 @@ import dev.cetera.ctl.check.LoadProfile;
 import dev.cetera.ctl.check.RateLimiter;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.ProgressBar;
 import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.rpc.Rpc;
@@ -23,6 +22,7 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -192,7 +192,7 @@ public final class CheckCommands {
         if (answer.getKvsCount() > 0) {
             throw new CommandException(
                     ExitCode.INVALID_INPUT,
-                    "prefix " + GoText.quoted(prefix) + " has keys. Delete with etcdctl del --prefix " + prefix + " "
+                    "prefix " + GoStrconv.quote(prefix) + " has keys. Delete with etcdctl del --prefix " + prefix + " "
                             + lastWord);
         }
         return bytes;
@@ -253,7 +253,7 @@ public final class CheckCommands {
     }
 
     private static void defragment(Session session, String endpoint) throws CommandException, IOException {
-        session.say("Defragmenting " + GoText.quoted(endpoint));
+        session.say("Defragmenting " + GoStrconv.quote(endpoint));
         try {
             var _ = session.rpc()
                     .callAt(
@@ -264,6 +264,6 @@ public final class CheckCommands {
         } catch (RpcException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
-        session.say("Defragmented " + GoText.quoted(endpoint));
+        session.say("Defragmented " + GoStrconv.quote(endpoint));
     }
 }

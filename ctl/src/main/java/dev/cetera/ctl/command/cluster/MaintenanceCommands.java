@@ -7,11 +7,11 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.print.ClusterPrinter;
-import dev.cetera.ctl.print.GoNumbers;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.util.List;
 
@@ -61,7 +61,7 @@ public final class MaintenanceCommands {
         session.needs(session.words().size() == 1, "move-leader command needs 1 argument");
         long to;
         try {
-            to = GoNumbers.parseUnsigned(session.word(0), 16);
+            to = GoStrconv.parseUint(session.word(0), 16);
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }

@@ -13,11 +13,10 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.ClusterPrinter;
 import dev.cetera.ctl.print.Format;
-import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,10 +82,10 @@ public final class MemberCommands {
             member.getPeerURLsList().forEach(url -> cluster.add(its + "=" + url));
         }
         session.say("");
-        session.say("ETCD_NAME=" + GoText.quoted(name));
-        session.say("ETCD_INITIAL_CLUSTER=" + GoText.quoted(String.join(",", cluster)));
+        session.say("ETCD_NAME=" + GoStrconv.quote(name));
+        session.say("ETCD_INITIAL_CLUSTER=" + GoStrconv.quote(String.join(",", cluster)));
         session.say("ETCD_INITIAL_ADVERTISE_PEER_URLS="
-                + GoText.quoted(session.flags().text("peer-urls")));
+                + GoStrconv.quote(session.flags().text("peer-urls")));
         session.say("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
@@ -126,7 +125,7 @@ public final class MemberCommands {
     private static long id(Session session) throws CommandException {
         session.needs(session.words().size() == 1, "member ID is not provided");
         try {
-            return GoNumbers.parseUnsigned(session.word(0), 16);
+            return GoStrconv.parseUint(session.word(0), 16);
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments("bad member ID arg (" + e.getMessage() + "), expecting ID in Hex");
         }

@@ -2,10 +2,9 @@ package dev.cetera.ctl.command.kv;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.Compare;
-import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.golang.GoStrconv;
 
 /// Parses the comparisons of a transaction, such as `mod("key") > "0"`.
 final class CompareParser {
@@ -20,8 +19,8 @@ final class CompareParser {
         var parts = new Parts();
         parts.read(line.substring(open + 1));
         if (parts.found < 3) {
-            throw bad("malformed comparison: " + line + "; got " + target + "(" + GoText.quoted(parts.key) + ") "
-                    + parts.operator + " " + GoText.quoted(parts.value));
+            throw bad("malformed comparison: " + line + "; got " + target + "(" + GoStrconv.quote(parts.key) + ") "
+                    + parts.operator + " " + GoStrconv.quote(parts.value));
         }
         var compare = Compare.newBuilder().setKey(parts.key);
         switch (target) {
@@ -50,7 +49,7 @@ final class CompareParser {
 
     private static long number(ByteString value, String line) throws CommandException {
         try {
-            return GoNumbers.parseLong(value.toStringUtf8(), 10);
+            return GoStrconv.parseInt(value.toStringUtf8(), 10);
         } catch (IllegalArgumentException e) {
             throw bad("invalid txn compare request: " + line);
         }
@@ -59,7 +58,7 @@ final class CompareParser {
     /// In hexadecimal, as leases are written everywhere else.
     private static long lease(ByteString value, String line) throws CommandException {
         try {
-            return GoNumbers.parseLong(value.toStringUtf8(), 16);
+            return GoStrconv.parseInt(value.toStringUtf8(), 16);
         } catch (IllegalArgumentException e) {
             throw bad("invalid txn compare request: " + line);
         }

@@ -6,11 +6,11 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -80,7 +80,8 @@ final class KeyRequests {
         notBoth(line);
         var consistency = flags.text("consistency");
         if (!consistency.equals("s") && !consistency.equals("l")) {
-            throw new CommandException(ExitCode.BAD_FEATURE, "unknown consistency flag " + GoText.quoted(consistency));
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE, "unknown consistency flag " + GoStrconv.quote(consistency));
         }
         var span = span(line);
         var order = order(flags.text("order"));

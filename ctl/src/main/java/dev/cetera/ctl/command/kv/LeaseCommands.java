@@ -13,7 +13,7 @@ import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;
-import dev.cetera.ctl.print.GoNumbers;
+import dev.cetera.ctl.print.HexIds;
 import dev.cetera.ctl.print.LeasePrinter;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
@@ -130,7 +130,7 @@ public final class LeaseCommands {
             // one renewal after the other
         }
         if (session.format() == Format.SIMPLE) {
-            session.say("lease " + GoNumbers.lease(id) + " expired or revoked.");
+            session.say("lease " + HexIds.lease(id) + " expired or revoked.");
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.cetera.ctl.command.kv;
 
 import com.google.protobuf.ByteString;
-import dev.cetera.ctl.print.RawText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.golang.RawText;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package dev.cetera.ctl.command.kv;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.WatchOption;
 import dev.cetera.ctl.line.CommandLine;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
         var key = environment.getOrDefault(KEY, "");
         var end = environment.getOrDefault(RANGE_END, "");
         if (key.isEmpty() && !end.isEmpty()) {
-            throw CommandException.badArguments(KEY + " is empty but got " + RANGE_END + "=" + GoText.quoted(end));
+            throw CommandException.badArguments(KEY + " is empty but got " + RANGE_END + "=" + GoStrconv.quote(end));
         }
         var all = new ArrayList<String>();
         if (!key.isEmpty()) {

@@ -9,15 +9,15 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.UsageException;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.KeyPrinter;
-import dev.cetera.ctl.print.RawText;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Exec;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.ProtoMessages;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.golang.RawText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -130,13 +130,13 @@ public final class WatchCommand {
                             "ETCD_WATCH_REVISION",
                             String.valueOf(answer.getHeader().getRevision()),
                             "ETCD_WATCH_EVENT_TYPE",
-                            GoText.quoted(event.getType().name()),
+                            GoStrconv.quote(event.getType().name()),
                             "ETCD_WATCH_KEY",
-                            GoText.quoted(event.getKv().getKey()),
+                            GoStrconv.quote(event.getKv().getKey()),
                             "ETCD_WATCH_VALUE",
-                            GoText.quoted(event.getKv().getValue())));
+                            GoStrconv.quote(event.getKv().getValue())));
             if (!failure.isEmpty()) {
-                var quoted = exec.stream().map(GoText::quoted).collect(Collectors.joining(" ", "[", "]"));
+                var quoted = exec.stream().map(GoStrconv::quote).collect(Collectors.joining(" ", "[", "]"));
                 session.complain("command " + quoted + " error (" + failure + ")");
                 throw CommandException.told(ExitCode.ERROR);
             }

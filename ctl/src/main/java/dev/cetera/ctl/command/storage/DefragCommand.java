@@ -4,13 +4,13 @@ import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockedException;
+import dev.cetera.golang.GoStrconv;
 import dev.cetera.schema.Backend;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ public final class DefragCommand {
     }
 
     private static void offline(Session session, Path path) throws IOException, InterruptedException {
-        var hint = "waiting for etcd to close and release its lock on " + GoText.quoted(path.toString())
+        var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(path.toString())
                 + ". To defrag a running etcd instance, omit --data-dir.";
         try (var backend = unlocked(session, path, hint)) {
             backend.defragment();

@@ -4,11 +4,11 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.migrate.Migration;
 import dev.cetera.ctl.migrate.V2StoreLoader;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoStrconv;
 import dev.cetera.v2.V2Node;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,7 +63,7 @@ public final class MigrateCommand {
     private static void write(Session session, Path snap, Path wal, String transformer)
             throws CommandException, IOException, InterruptedException {
         var database = snap.resolve("db");
-        var hint = "waiting for etcd to close and release its lock on " + GoText.quoted(database.toString());
+        var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
         try (var backend = DefragCommand.unlocked(session, database, hint)) {
             // Only now is the log complete: a member may have written to it for as long as it had the database.
             var tree = tree(snap, wal);

@@ -8,8 +8,6 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.PeerUrls;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.GoNumbers;
-import dev.cetera.ctl.print.GoText;
 import dev.cetera.ctl.print.ProgressBar;
 import dev.cetera.ctl.print.SnapshotPrinter;
 import dev.cetera.ctl.rpc.RpcException;
@@ -21,6 +19,8 @@ import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.golang.GoHumanize;
+import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -126,7 +126,7 @@ public final class SnapshotCommands {
             try (var progress = session.progress(
                     ProgressBar.Visibility.WHEN_IT_TAKES_LONG,
                     Math.max(1, read + snapshot.remaining()),
-                    GoNumbers::size)) {
+                    GoHumanize::bytes)) {
                 for (; read >= 0; read = snapshot.read(chunk)) {
                     for (var bytes = ByteBuffer.wrap(chunk, 0, read); bytes.hasRemaining(); ) {
                         var _ = out.write(bytes);
@@ -169,14 +169,14 @@ public final class SnapshotCommands {
                 .findFirst()
                 .map(Member::id)
                 .orElseThrow(() -> CommandException.badArguments(
-                        "couldn't find local name " + GoText.quoted(name) + " in the initial cluster configuration"));
+                        "couldn't find local name " + GoStrconv.quote(name) + " in the initial cluster configuration"));
         var base = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
         var wal = flags.text("wal-dir").isEmpty()
                 ? base.resolve("member").resolve("wal")
                 : Path.of(flags.text("wal-dir"));
         if (Files.exists(base)) {
             throw new CommandException(
-                    ExitCode.INVALID_INPUT, "data-dir " + GoText.quoted(base.toString()) + " exists");
+                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + " exists");
         }
         var snap = base.resolve("member").resolve("snap");
         copy(session, Path.of(session.word(0)), snap);
@@ -210,7 +210,7 @@ public final class SnapshotCommands {
         Files.createDirectories(snap, SnapshotFile.PRIVATE);
         var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try (var progress = session.progress(
-                ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoNumbers::size)) {
+                ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoHumanize::bytes)) {
             SnapshotFile.copy(from, snap.resolve("db"), checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));

@@ -1,4 +1,4 @@
-package dev.cetera.ctl.print;
+package dev.cetera.golang;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.cetera.auth;
+package dev.cetera.golang;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -7,36 +7,38 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import java.nio.charset.StandardCharsets;
 
-/// Names and passwords as Go has them: any bytes, which a member of etcd puts into the log as it was sent them. What
-/// is no text becomes a string that no client can send to us, a lone surrogate and a character for each byte: so it
-/// means the same user to all members, and nobody can be that user here.
-public final class GoText {
+/// Represents Go strings, which may hold any bytes, for user names, role names and passwords.
+///
+/// An etcd member writes such strings to the log as it received them. One that is not valid UTF-8 becomes a lone
+/// surrogate followed by one character per byte. It thus names the same user on all members, and no client can send it
+/// to this member to authenticate as that user. Stateless.
+public final class GoString {
     private static final String NO_TEXT = "\udc00";
 
-    private GoText() {}
+    private GoString() {}
 
-    static boolean isText(String string) {
+    public static boolean isText(String string) {
         return !string.startsWith(NO_TEXT);
     }
 
-    static String of(ByteString bytes) {
+    public static String of(ByteString bytes) {
         return bytes.isValidUtf8() ? bytes.toStringUtf8() : NO_TEXT + bytes.toString(StandardCharsets.ISO_8859_1);
     }
 
-    static ByteString bytes(String string) {
+    public static ByteString bytes(String string) {
         return isText(string)
                 ? ByteString.copyFromUtf8(string)
                 : ByteString.copyFrom(string.substring(NO_TEXT.length()), StandardCharsets.ISO_8859_1);
     }
 
-    /// For people to read, and for answers, which take text alone.
+    /// Returns valid text for logs and responses, with U+FFFD in place of invalid bytes.
     public static String shown(String string) {
         return isText(string) ? string : bytes(string).toStringUtf8();
     }
 
-    /// Reads a message whose strings may be no text; not those in lists of messages.
+    /// Parses a message whose strings may be invalid UTF-8, except those inside repeated messages.
     ///
-    /// @param message empty yet
+    /// @param message an empty builder
     /// @param data    nested no deeper than the stack allows
     public static <B extends Message.Builder> B read(B message, ByteString data) throws InvalidProtocolBufferException {
         var fields = UnknownFieldSet.parseFrom(data);

@@ -1,27 +1,11 @@
-package dev.cetera.peer.rafthttp;
+package dev.cetera.peer.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.peer.client.PeerUrl;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class ByteSizesTest {
-    @ParameterizedTest
-    @CsvSource({
-        "0,0 B",
-        "9,9 B",
-        "10,10 B",
-        "999,999 B",
-        "1000,1.0 kB",
-        "9015,9.0 kB",
-        "765952,766 kB",
-        "1500000,1.5 MB"
-    })
-    void sizesAreShownAsInEtcd(long bytes, String shown) {
-        assertThat(ByteSizes.bytes(bytes)).isEqualTo(shown);
-    }
-
+final class PeerUrlTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             http://127.0.0.1:2380   | http://127.0.0.1:2380

@@ -3,35 +3,36 @@ package dev.cetera.ctl.print;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.cetera.golang.GoJson;
 import java.util.Base64;
 import java.util.List;
 
-/// JSON as Go's encoder makes it of etcd's messages: names of the protocol's definition, numbers as numbers,
-/// enumerations too, bytes in base 64, and nothing for what has its zero value.
-public final class GoJson {
+/// Prints protobuf messages as Go's `encoding/json` prints etcd's: field names from the proto file, numbers and enums
+/// as numbers, bytes in Base64, and zero values omitted. Confined to one thread.
+public final class JsonPrinter {
     private final StringBuilder out = new StringBuilder();
     private boolean first = true;
 
     public static String of(Message message) {
-        var json = new GoJson();
+        var json = new JsonPrinter();
         json.message(message);
         return json.toString();
     }
 
     /// Begins an object.
-    public GoJson open() {
+    public JsonPrinter open() {
         out.append('{');
         first = true;
         return this;
     }
 
-    public GoJson close() {
+    public JsonPrinter close() {
         out.append('}');
         first = false;
         return this;
     }
 
-    public GoJson name(String name) {
+    public JsonPrinter name(String name) {
         if (!first) {
             out.append(',');
         }
@@ -41,54 +42,35 @@ public final class GoJson {
         return this;
     }
 
-    /// A value as it is: a number, a truth, JSON.
-    public GoJson raw(Object value) {
+    /// Appends a number, a boolean or JSON text unchanged.
+    public JsonPrinter raw(Object value) {
         out.append(value);
         first = false;
         return this;
     }
 
-    public GoJson unsigned(long value) {
+    public JsonPrinter unsigned(long value) {
         return raw(Long.toUnsignedString(value));
     }
 
-    public GoJson base64(ByteString bytes) {
+    public JsonPrinter base64(ByteString bytes) {
         return raw("\"" + Base64.getEncoder().encodeToString(bytes.toByteArray()) + "\"");
     }
 
-    /// Quoted; what HTML reads as its own is escaped.
-    public GoJson text(String value) {
-        out.append('"');
-        value.codePoints().forEach(this::character);
-        out.append('"');
+    /// Appends a quoted string, with HTML characters escaped.
+    public JsonPrinter text(String value) {
+        GoJson.quote(out, value);
         return this;
     }
 
-    private void character(int c) {
-        switch (c) {
-            case '"' -> out.append("\\\"");
-            case '\\' -> out.append("\\\\");
-            case '\n' -> out.append("\\n");
-            case '\r' -> out.append("\\r");
-            case '\t' -> out.append("\\t");
-            default -> {
-                if (c < ' ' || c == '<' || c == '>' || c == '&' || c == 0x2028 || c == 0x2029) {
-                    out.append(String.format("\\u%04x", c));
-                } else {
-                    out.appendCodePoint(c);
-                }
-            }
-        }
-    }
-
-    public GoJson message(Message message) {
+    public JsonPrinter message(Message message) {
         open();
         fields(message);
         return close();
     }
 
     /// A message's fields, into an object that is open.
-    public GoJson fields(Message message) {
+    public JsonPrinter fields(Message message) {
         var done = new java.util.HashSet<Object>();
         for (var field : message.getDescriptorForType().getFields()) {
             var group = field.getRealContainingOneof();
@@ -136,7 +118,7 @@ public final class GoJson {
         first = false;
     }
 
-    private GoJson value(FieldDescriptor field, Object value) {
+    private JsonPrinter value(FieldDescriptor field, Object value) {
         return switch (value) {
             case Message message -> message(message);
             case ByteString bytes -> base64(bytes);

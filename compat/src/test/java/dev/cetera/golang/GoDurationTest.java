@@ -1,8 +1,10 @@
-package dev.cetera.config;
+package dev.cetera.golang;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +13,7 @@ final class GoDurationTest {
     @ParameterizedTest
     @CsvSource({
         "0,0s",
+        "-1500000000,-1.5s",
         "999,999ns",
         "1500,1.5µs",
         "12345,12.345µs",
@@ -27,9 +30,9 @@ final class GoDurationTest {
         "7200000000000,2h0m0s",
         "90061000000000,25h1m1s"
     })
-    void spansOfTimeAreShownAndReadAsInGo(long nanos, String shown) throws GoSyntax.BadLiteral {
+    void spansOfTimeAreShownAndReadAsInGo(long nanos, String shown) {
         assertThat(GoDuration.text(nanos)).isEqualTo(shown);
-        assertThat(GoSyntax.durationNanos(shown)).isEqualTo(nanos);
+        assertThat(GoDuration.parseNanos(shown)).isEqualTo(nanos);
     }
 
     @ParameterizedTest
@@ -40,14 +43,29 @@ final class GoDurationTest {
         "-1000000,-1ms",
         "9223372036854775807,2562047h47m16.854775807s"
     })
-    void otherSpellingsAreRead(long nanos, String written) throws GoSyntax.BadLiteral {
-        assertThat(GoSyntax.durationNanos(written)).isEqualTo(nanos);
+    void otherSpellingsAreRead(long nanos, String written) {
+        assertThat(GoDuration.parseNanos(written)).isEqualTo(nanos);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"9223372036854775808ns", "2562048h", "2562048.5h", "2562047h48m"})
     void whatIsTooLongIsRefused(String written) {
-        assertThatThrownBy(() -> GoSyntax.durationNanos(written))
+        assertThatThrownBy(() -> GoDuration.parseNanos(written))
                 .hasMessage("time: invalid duration \"" + written + "\"");
+    }
+
+    @Test
+    void durationsAreWrittenAsGoWritesThem() {
+        assertThat(GoDuration.text(Duration.ofNanos(2_097_054))).isEqualTo("2.097054ms");
+        assertThat(GoDuration.text(Duration.ofMillis(1500))).isEqualTo("1.5s");
+        assertThat(GoDuration.text(Duration.ofHours(1))).isEqualTo("1h0m0s");
+        assertThat(GoDuration.text(Duration.ZERO)).isEqualTo("0s");
+    }
+
+    @Test
+    void durationsAreReadAsGoReadsThem() {
+        assertThat(GoDuration.parse("1h2m3.5s")).isEqualTo(Duration.ofMillis(3_723_500));
+        assertThatThrownBy(() -> GoDuration.parse("x")).hasMessage("time: invalid duration \"x\"");
+        assertThatThrownBy(() -> GoDuration.parse("5")).hasMessage("time: missing unit in duration \"5\"");
     }
 }

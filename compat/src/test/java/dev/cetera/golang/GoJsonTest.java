@@ -1,4 +1,4 @@
-package dev.cetera.v2;
+package dev.cetera.golang;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

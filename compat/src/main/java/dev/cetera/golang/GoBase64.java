@@ -1,10 +1,10 @@
-package dev.cetera.http.json;
+package dev.cetera.golang;
 
 import java.util.Arrays;
 
-/// Base64 as Go reads it: the standard alphabet, padded, with line ends anywhere, and an offset where it goes
-/// wrong.
-final class GoBase64 {
+/// Decodes Base64 as Go's `base64.StdEncoding` does: the standard alphabet, padded, with line breaks allowed anywhere.
+/// Errors name the offset of the invalid byte. Stateless.
+public final class GoBase64 {
     private static final byte[] VALUES = new byte[128];
 
     static {
@@ -17,7 +17,7 @@ final class GoBase64 {
 
     private GoBase64() {}
 
-    static byte[] decode(String text) throws MalformedRequestException {
+    public static byte[] decode(String text) {
         var out = new byte[text.length() / 4 * 3 + 3];
         int length = 0;
         int bits = 0;
@@ -52,7 +52,7 @@ final class GoBase64 {
     }
 
     /// Checks the text from its first padding on.
-    private static void end(String text, int padding, int digits) throws MalformedRequestException {
+    private static void end(String text, int padding, int digits) {
         if (digits < 2) {
             throw illegal(padding);
         }
@@ -79,7 +79,7 @@ final class GoBase64 {
         return at;
     }
 
-    private static MalformedRequestException illegal(int at) {
-        return new MalformedRequestException("illegal base64 data at input byte " + at);
+    private static IllegalArgumentException illegal(int at) {
+        return new IllegalArgumentException("illegal base64 data at input byte " + at);
     }
 }

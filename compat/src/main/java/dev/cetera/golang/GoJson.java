@@ -1,14 +1,18 @@
-package dev.cetera.v2;
+package dev.cetera.golang;
 
-/// JSON text as Go's encoder writes it, so that what this member stores is, byte for byte, what another would.
+/// Writes JSON strings byte for byte as Go's `encoding/json` does, so that stored data and responses match etcd's.
 ///
-/// Inside strings `<`, `>`, `&` and the two Unicode line separators are escaped besides what must be; all
-/// other text stays as it is. Half a surrogate pair, which has no UTF-8 form, becomes the replacement
-/// character.
+/// Besides the mandatory escapes, `<`, `>`, `&`, U+2028 and U+2029 are escaped. A lone surrogate, which has no UTF-8
+/// form, becomes the replacement character. Stateless.
 public final class GoJson {
     private static final String HEX = "0123456789abcdef";
 
     private GoJson() {}
+
+    /// Returns a string with its quotes.
+    public static String quote(String text) {
+        return quote(new StringBuilder(text.length() + 2), text).toString();
+    }
 
     /// Appends a string with its quotes.
     public static StringBuilder quote(StringBuilder out, String text) {
@@ -62,7 +66,7 @@ public final class GoJson {
     }
 
     /// The order of Go's strings, hence of the keys of its objects: by bytes of UTF-8, which is by code point.
-    static int compare(String a, String b) {
+    public static int compare(String a, String b) {
         int shared = Math.min(a.length(), b.length());
         for (int i = 0; i < shared; i++) {
             char x = a.charAt(i);

@@ -1,16 +1,16 @@
-package dev.cetera.ctl.print;
+package dev.cetera.golang;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// Text that was typed, in which there may be bytes that are no UTF-8, as keys have them. Each is a character from
-/// U+DC80 to U+DCFF that stands alone, as in no other text.
+/// Carries arbitrary bytes, such as a key on the command line, in a Java string. Each byte that is not valid UTF-8
+/// becomes a lone surrogate from U+DC80 to U+DCFF, which no valid text contains. Stateless.
 public final class RawText {
     private static final int ESCAPE = 0xdc00;
 
-    /// A character of Java's takes no more in UTF-8.
+    /// The longest UTF-8 encoding of one Java `char`.
     private static final int MOST_BYTES = 3;
 
     private RawText() {}
@@ -25,12 +25,12 @@ public final class RawText {
         return out.flip().toString();
     }
 
-    /// Of what was read as ISO 8859-1, which has a character for each byte.
+    /// Converts input that was decoded as ISO 8859-1, one character per byte.
     public static String ofLatin1(String bytes) {
         return of(ByteString.copyFrom(bytes, StandardCharsets.ISO_8859_1));
     }
 
-    /// What was typed.
+    /// Returns the original bytes.
     public static ByteString bytes(String text) {
         var in = CharBuffer.wrap(text);
         var out = ByteBuffer.allocate(MOST_BYTES * text.length());
@@ -41,7 +41,7 @@ public final class RawText {
         return ByteString.copyFrom(out.flip());
     }
 
-    /// For what takes nothing but text: each such byte is U+FFFD.
+    /// Returns valid text, with U+FFFD in place of invalid bytes.
     public static String text(String raw) {
         return bytes(raw).toStringUtf8();
     }

@@ -2,14 +2,13 @@ package dev.cetera.ctl.print;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.ResponseOp;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import org.junit.jupiter.api.Test;
 
-class GoJsonTest {
+class JsonPrinterTest {
     @Test
     void zeroValuesAreLeftOutAndChoicesHaveGosNames() {
         var answer = TxnResponse.newBuilder()
@@ -18,19 +17,13 @@ class GoJsonTest {
                 .addResponses(ResponseOp.newBuilder().setResponsePut(PutResponse.getDefaultInstance()))
                 .build();
 
-        assertThat(GoJson.of(answer))
+        assertThat(JsonPrinter.of(answer))
                 .isEqualTo("{\"header\":{\"cluster_id\":18446744073709551615,\"revision\":2},\"succeeded\":true,"
                         + "\"responses\":[{\"Response\":{\"ResponsePut\":{}}}]}");
     }
 
     @Test
     void textIsEscapedForHtmlToo() {
-        assertThat(new GoJson().text("a<b>&\"\n").toString()).isEqualTo("\"a\\u003cb\\u003e\\u0026\\\"\\n\"");
-    }
-
-    @Test
-    void bytesThatAreNoTextAreQuotedAsNumbers() {
-        assertThat(GoText.quoted(ByteString.copyFrom(new byte[] {'a', (byte) 0xff, 0, '"'})))
-                .isEqualTo("\"a\\xff\\x00\\\"\"");
+        assertThat(new JsonPrinter().text("a<b>&\"\n").toString()).isEqualTo("\"a\\u003cb\\u003e\\u0026\\\"\\n\"");
     }
 }

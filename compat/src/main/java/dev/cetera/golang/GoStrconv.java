@@ -1,0 +1,188 @@
+package dev.cetera.golang;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+
+/// Parses booleans and integers and quotes strings as Go's `strconv` package does. Stateless.
+public final class GoStrconv {
+    private static final String HEX = "0123456789abcdef";
+
+    private GoStrconv() {}
+
+    /// A well-formed number that does not fit its type: Go's `ErrRange`.
+    public static final class RangeException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1;
+
+        private RangeException(String function, String text) {
+            super(message(function, text, "value out of range"));
+        }
+    }
+
+    /// `strconv.ParseBool`.
+    public static boolean parseBool(String text) {
+        return switch (text) {
+            case "1", "t", "T", "true", "TRUE", "True" -> true;
+            case "0", "f", "F", "false", "FALSE", "False" -> false;
+            default -> throw invalidSyntax("ParseBool", text);
+        };
+    }
+
+    /// `strconv.ParseInt` for 64 bits, without underscores.
+    ///
+    /// @param radix 0 selects the base by prefix: 16 (`0x`), 8 (`0`, `0o`), 2 (`0b`), otherwise 10
+    public static long parseInt(String text, int radix) {
+        return signed(text, radix, false);
+    }
+
+    /// `strconv.ParseUint` for 64 bits, without underscores. The radix is as for [#parseInt].
+    public static long parseUint(String text, int radix) {
+        return magnitude("ParseUint", text, text, radix, false);
+    }
+
+    /// [#parseInt] with radix 0 that also accepts single underscores after a base prefix and between digits.
+    public static long parseIntLiteral(String text) {
+        return signed(text, 0, true);
+    }
+
+    /// The unsigned form of [#parseIntLiteral].
+    public static long parseUintLiteral(String text) {
+        return magnitude("ParseUint", text, text, 0, true);
+    }
+
+    private static long signed(String text, int radix, boolean underscores) {
+        boolean negative = text.startsWith("-");
+        var number = negative || text.startsWith("+") ? text.substring(1) : text;
+        long magnitude = magnitude("ParseInt", text, number, radix, underscores);
+        if (magnitude < 0 && !(negative && magnitude == Long.MIN_VALUE)) {
+            throw new RangeException("ParseInt", text);
+        }
+        return negative ? -magnitude : magnitude;
+    }
+
+    /// Parses `number`, which is `text` without its sign, as an unsigned 64-bit value.
+    private static long magnitude(String function, String text, String number, int radix, boolean underscores) {
+        var digits = number;
+        int base = radix == 0 ? 10 : radix;
+        if (radix == 0 && number.length() > 1 && number.charAt(0) == '0') {
+            char mark = Character.toLowerCase(number.charAt(1));
+            base = mark == 'x' ? 16 : mark == 'b' ? 2 : 8;
+            digits = number.substring(mark == 'x' || mark == 'b' || mark == 'o' ? 2 : 1);
+        }
+        if (underscores && !number.startsWith("_") && !number.endsWith("_") && !number.contains("__")) {
+            digits = digits.replace("_", "");
+        }
+        if (digits.isEmpty()) {
+            throw invalidSyntax(function, text);
+        }
+        for (int i = 0; i < digits.length(); i++) {
+            if (digits.charAt(i) > 'z' || Character.digit(digits.charAt(i), base) < 0) {
+                throw invalidSyntax(function, text);
+            }
+        }
+        try {
+            return Long.parseUnsignedLong(digits, base);
+        } catch (NumberFormatException _) {
+            throw new RangeException(function, text);
+        }
+    }
+
+    private static IllegalArgumentException invalidSyntax(String function, String text) {
+        return new IllegalArgumentException(message(function, text, "invalid syntax"));
+    }
+
+    private static String message(String function, String text, String reason) {
+        return "strconv." + function + ": parsing " + quote(text) + ": " + reason;
+    }
+
+    /// `strconv.Quote`, or `%q`. The text may hold raw bytes as described in [RawText].
+    public static String quote(String text) {
+        return quote(RawText.bytes(text));
+    }
+
+    /// `strconv.Quote`, or `%q`. Bytes that are not valid UTF-8 become `\x` escapes.
+    public static String quote(ByteString bytes) {
+        var out = new StringBuilder("\"");
+        int at = 0;
+        while (at < bytes.size()) {
+            int length = runeLength(bytes, at);
+            if (length == 0) {
+                hex(out, bytes.byteAt(at));
+                at++;
+                continue;
+            }
+            append(out, bytes.substring(at, at + length).toStringUtf8().codePointAt(0));
+            at += length;
+        }
+        return out.append('"').toString();
+    }
+
+    /// Escapes every byte: `\x66\x6f`.
+    public static String hex(ByteString bytes) {
+        var out = new StringBuilder();
+        for (byte each : bytes) {
+            hex(out, each);
+        }
+        return out.toString();
+    }
+
+    private static void hex(StringBuilder out, byte value) {
+        out.append("\\x").append(HEX.charAt((value >> 4) & 15)).append(HEX.charAt(value & 15));
+    }
+
+    private static void append(StringBuilder out, int rune) {
+        switch (rune) {
+            case '"' -> out.append("\\\"");
+            case '\\' -> out.append("\\\\");
+            case 7 -> out.append("\\a");
+            case '\b' -> out.append("\\b");
+            case '\f' -> out.append("\\f");
+            case '\n' -> out.append("\\n");
+            case '\r' -> out.append("\\r");
+            case '\t' -> out.append("\\t");
+            case 11 -> out.append("\\v");
+            default -> {
+                if (isPrintable(rune)) {
+                    out.appendCodePoint(rune);
+                } else if (rune < ' ' || rune == 0x7f) {
+                    hex(out, (byte) rune);
+                } else if (rune < 0x10000) {
+                    out.append(String.format("\\u%04x", rune));
+                } else {
+                    out.append(String.format("\\U%08x", rune));
+                }
+            }
+        }
+    }
+
+    private static boolean isPrintable(int rune) {
+        if (rune == ' ') {
+            return true;
+        }
+        return switch (Character.getType(rune)) {
+            case Character.CONTROL,
+                    Character.FORMAT,
+                    Character.SURROGATE,
+                    Character.PRIVATE_USE,
+                    Character.UNASSIGNED,
+                    Character.SPACE_SEPARATOR,
+                    Character.LINE_SEPARATOR,
+                    Character.PARAGRAPH_SEPARATOR -> false;
+            default -> true;
+        };
+    }
+
+    /// Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid.
+    private static int runeLength(ByteString bytes, int at) {
+        int first = bytes.byteAt(at) & 0xff;
+        int length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
+        if (length == 0 || at + length > bytes.size()) {
+            return 0;
+        }
+        var decoder = StandardCharsets.UTF_8.newDecoder();
+        var result = decoder.decode(
+                ByteBuffer.wrap(bytes.substring(at, at + length).toByteArray()), CharBuffer.allocate(2), true);
+        return result.isError() ? 0 : length;
+    }
+}
