@@ -1,13 +1,13 @@
 package dev.cetera.config;
 
-/// How a member takes part in its cluster. Immutable.
+/// How a member joins and checks its cluster. Immutable.
 ///
-/// @param beginning          what a member without data does
-/// @param restart            what a member with data does
-/// @param caution            whether changes of the membership that may cost the quorum are refused
-/// @param preVote            ask whether an election could be won before disturbing anybody with a new term
-/// @param initialCheck       compare the keys with the other members' before serving
-/// @param checkIntervalNanos between two comparisons of a leader's keys with the others'; 0 for none
+/// @param beginning          how a member without data starts
+/// @param restart            how a member with data starts
+/// @param caution            whether membership changes that could lose the quorum are rejected
+/// @param preVote            whether Raft's pre-vote phase runs before a candidate increments its term
+/// @param initialCheck       whether the member compares its KV hash with its peers' before it serves clients
+/// @param checkIntervalNanos the interval of the leader's corruption checks; 0 disables them
 public record Clustering(
         Beginning beginning,
         Restart restart,
@@ -15,46 +15,55 @@ public record Clustering(
         boolean preVote,
         boolean initialCheck,
         long checkIntervalNanos) {
-    /// What a member without data does.
+    /// How a member without data starts: `--initial-cluster-state`.
     public enum Beginning {
+        /// Bootstraps a new cluster.
         FOUND,
-        /// Asks the members of a running cluster, which has added it already, who it is.
+        /// Joins a running cluster that has already added this member, and fetches its ID from the other members.
         JOIN
     }
 
-    /// What a member with data does.
+    /// How a member with data starts: `--force-new-cluster`.
     public enum Restart {
+        /// Keeps the stored membership.
         AS_MEMBER,
-        /// Removes all others and goes on alone.
+        /// Removes all other members and continues as a cluster of one.
         ALONE
     }
 
-    /// How changes of the membership are looked at before they are proposed.
+    /// How membership changes are checked before they are proposed: `--strict-reconfig-check`.
     public enum Caution {
+        /// Rejects changes that could lose the quorum.
         STRICT,
+        /// Skips the quorum check.
         NONE
     }
 
-    /// Founds, goes on as it was, is strict, checks nothing.
+    /// A new cluster, normal restarts, strict reconfiguration checks, no pre-vote and no corruption checks.
     public static final Clustering DEFAULTS =
             new Clustering(Beginning.FOUND, Restart.AS_MEMBER, Caution.STRICT, false, false, 0);
 
+    /// Returns a copy with another [#beginning].
     public Clustering withBeginning(Beginning other) {
         return new Clustering(other, restart, caution, preVote, initialCheck, checkIntervalNanos);
     }
 
+    /// Returns a copy with another [#restart].
     public Clustering withRestart(Restart other) {
         return new Clustering(beginning, other, caution, preVote, initialCheck, checkIntervalNanos);
     }
 
+    /// Returns a copy with another [#caution].
     public Clustering withCaution(Caution other) {
         return new Clustering(beginning, restart, other, preVote, initialCheck, checkIntervalNanos);
     }
 
+    /// Returns a copy with pre-vote enabled or disabled.
     public Clustering withPreVote(boolean on) {
         return new Clustering(beginning, restart, caution, on, initialCheck, checkIntervalNanos);
     }
 
+    /// Returns a copy with another [#initialCheck] and [#checkIntervalNanos].
     public Clustering withChecks(boolean initial, long intervalNanos) {
         return new Clustering(beginning, restart, caution, preVote, initial, intervalNanos);
     }

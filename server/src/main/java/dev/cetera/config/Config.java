@@ -1,16 +1,40 @@
 package dev.cetera.config;
 
-import dev.cetera.config.CommandLine.Outcome;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.cetera.config.Clustering.Beginning;
+import dev.cetera.config.Clustering.Caution;
+import dev.cetera.config.Clustering.Restart;
+import dev.cetera.config.FlagReader.ConflictException;
+import dev.cetera.config.FlagReader.FatalConfigException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Everything a member is started with, checked. Immutable.
+/// The configuration of a member. Create one with [#ofFlags] or [#builder]. Immutable.
 ///
-/// @param name      human-readable, unique in the cluster
-/// @param dataDir   where the member lives; never empty
-/// @param walDir    a place of its own for the log, or null for the one inside the data directory
-/// @param progressIntervalNanos after which a quiet watch that wants to know is told how far it is
+/// The components of this record and of its nested records are fixed. New flags are added to [Settings].
+///
+/// @param name       the member's human-readable name, unique in the cluster
+/// @param dataDir    the data directory; never empty
+/// @param walDir     a dedicated WAL directory, or null for the one inside the data directory
+/// @param addresses  the listen and advertise URLs
+/// @param bootstrap  the initial cluster
+/// @param clustering how the member joins and checks its cluster
+/// @param raft       Raft timing and log retention
+/// @param limits     the backend quota and request limits
+/// @param keepAlive  gRPC keepalive on client connections
+/// @param logging    log levels and destination
+/// @param metrics    the level of detail of the metrics
+/// @param security   TLS and authentication tokens
+/// @param web        CORS and host name checks
+/// @param retention  how much history auto-compaction keeps
+/// @param freeSpace  whether the backend file shrinks online
+/// @param progressIntervalNanos the interval of progress notifications to idle watches that request them
+/// @param profiling  whether the profiling endpoints are served
+/// @param settings   the flags that have no component of their own
 public record Config(
         String name,
         String dataDir,
@@ -28,189 +52,35 @@ public record Config(
         Retention retention,
         FreeSpace freeSpace,
         long progressIntervalNanos,
-        Profiling profiling) {
+        Profiling profiling,
+        Settings settings) {
+    private static final long DEFAULT_PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MIN_PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /// What to bind and what to tell others. The lists are sorted; only `listenMetrics` may be empty.
-    public record Addresses(
-            List<Url> listenPeer,
-            List<Url> listenClient,
-            List<Url> listenMetrics,
-            List<Url> advertisePeer,
-            List<Url> advertiseClient) {}
-
-    /// How a member without data begins.
-    ///
-    /// @param initialCluster `name=url,...` as given
-    /// @param token          goes into the cluster's id
-    public record Bootstrap(String initialCluster, String token) {}
-
-    /// The pace of consensus and how much of its log is kept.
-    ///
-    /// @param snapshotCount      applied entries between two snapshots of the machine
-    /// @param maxSnapshotFiles   0 keeps all
-    /// @param maxWalFiles        0 keeps all
-    /// @param tickAdvance        a fresh or restarted member may skip most of its first election timeout
-    public record Raft(
-            long heartbeatMillis,
-            long electionMillis,
-            TickAdvance tickAdvance,
-            long snapshotCount,
-            long maxSnapshotFiles,
-            long maxWalFiles) {}
-
-    public enum TickAdvance {
-        FAST_FORWARD,
-        WAIT
-    }
-
-    /// How much clients may ask for.
-    ///
-    /// @param quotaBytes      size of the backend that stops writes; 0 is the default (2 GiB), negative is no
-    ///     limit
-    /// @param maxTxnOps       operations (and compares) in one branch
-    /// @param maxRequestBytes of a proposal as it is written to the log
-    public record Limits(long quotaBytes, int maxTxnOps, int maxRequestBytes) {}
-
-    /// What becomes of the space in the backend file that nothing uses any more.
-    public enum FreeSpace {
-        /// The file gets shorter, little by little, while it is used.
-        GIVEN_BACK,
-        /// It waits for new data, or for somebody to ask for a defragmentation.
-        KEPT
-    }
-
-    /// Pings on client connections.
-    ///
-    /// @param minTimeNanos  clients that ping more often are cut off; 0 for the library's own rule
-    /// @param intervalNanos between the server's pings; 0 for none
-    /// @param timeoutNanos  until an unanswered ping ends the connection; 0 for none
-    public record KeepAlive(long minTimeNanos, long intervalNanos, long timeoutNanos) {}
-
-    /// What is logged, and where to.
-    ///
-    /// @param packageLevels `package=LEVEL,...`, may be empty
-    public record Logging(Verbosity verbosity, String packageLevels, Output output) {}
-
-    public enum Verbosity {
-        INFO,
-        DEBUG
-    }
-
-    public enum Output {
-        DEFAULT,
-        STDOUT,
-        STDERR
-    }
-
-    /// Whether each RPC's duration is measured too.
-    public enum MetricsDetail {
-        BASIC,
-        EXTENSIVE
-    }
-
-    /// Whether the client port also tells what the process is busy with.
-    public enum Profiling {
-        NONE,
-        SERVED
-    }
-
-    /// Who may come in, and how connections are guarded.
-    ///
-    /// @param peerName    the one common name that other members' certificates may have; empty allows any
-    /// @param peerAddress what is made of the addresses and host names in other members' certificates
-    /// @param cipherSuites Go's names; empty leaves the choice to the library
-    /// @param token       `simple`, or `jwt,` with its options; empty for none
-    /// @param tokenSeconds how long a simple token lives unused
-    public record Security(
-            Tls clients,
-            Tls peers,
-            String peerName,
-            PeerAddress peerAddress,
-            List<String> cipherSuites,
-            String token,
-            long tokenSeconds) {}
-
-    /// Whether a member's certificate must name the address that it connects from.
-    public enum PeerAddress {
-        MUST_BE_NAMED,
-        ANY
-    }
-
-    /// How one side's connections are encrypted. Paths are empty where nothing is given.
-    ///
-    /// @param authority the old way to give trusted authorities, which also demands certificates
-    /// @param trust     the certificates of the authorities that others' certificates must come from
-    /// @param revoked   a list of revoked certificates
-    /// @param demand    whether others must show a certificate
-    /// @param auto      whether a certificate of its own is made where none is given
-    public record Tls(
-            String certificate,
-            String key,
-            String authority,
-            String trust,
-            String revoked,
-            boolean demand,
-            boolean auto) {
-        public static final Tls NONE = new Tls("", "", "", "", "", false, false);
-
-        /// Whether there is neither a certificate nor a key.
-        public boolean isEmpty() {
-            return certificate.isEmpty() && key.isEmpty();
-        }
-
-        /// With no certificate but those given.
-        public Tls withoutAuto() {
-            return new Tls(certificate, key, authority, trust, revoked, demand, false);
-        }
-    }
-
-    /// What browsers may do.
-    ///
-    /// @param origins may send requests from their pages; `*` is any, empty none
-    /// @param hosts   the names by which this member may be called without TLS; empty or `*` is any
-    public record Web(List<String> origins, List<String> hosts) {}
-
-    /// What the program would start a member with, given these flags and no environment: for applications that
-    /// embed one.
-    ///
-    /// @throws IllegalArgumentException when it would start none; the message says why
-    public static Config ofFlags(String... flags) {
-        return switch (CommandLine.read(List.of(flags), Map.of())) {
-            case Outcome.Run(var config, var _) -> config;
-            case Outcome.Print _ -> throw new IllegalArgumentException("--help and --version start no member");
-            case Outcome.Unreadable(var message, var _) -> throw new IllegalArgumentException(message);
-            case Outcome.Contradiction(var message, var _, var _) -> throw new IllegalArgumentException(message);
-            case Outcome.Fatal(var _, var message, var _, var _) -> throw new IllegalArgumentException(message);
-        };
-    }
-
-    Config withBootstrap(Bootstrap other) {
-        return new Config(
+    /// Creates a configuration with [Settings#DEFAULTS]. To copy a configuration, use [#toBuilder].
+    public Config(
+            String name,
+            String dataDir,
+            @Nullable String walDir,
+            Addresses addresses,
+            Bootstrap bootstrap,
+            Clustering clustering,
+            Raft raft,
+            Limits limits,
+            KeepAlive keepAlive,
+            Logging logging,
+            MetricsDetail metrics,
+            Security security,
+            Web web,
+            Retention retention,
+            FreeSpace freeSpace,
+            long progressIntervalNanos,
+            Profiling profiling) {
+        this(
                 name,
                 dataDir,
                 walDir,
                 addresses,
-                other,
-                clustering,
-                raft,
-                limits,
-                keepAlive,
-                logging,
-                metrics,
-                security,
-                web,
-                retention,
-                freeSpace,
-                progressIntervalNanos,
-                profiling);
-    }
-
-    Config withAddresses(Addresses other) {
-        return new Config(
-                name,
-                dataDir,
-                walDir,
-                other,
                 bootstrap,
                 clustering,
                 raft,
@@ -223,6 +93,455 @@ public record Config(
                 retention,
                 freeSpace,
                 progressIntervalNanos,
-                profiling);
+                profiling,
+                Settings.DEFAULTS);
+    }
+
+    /// The URLs that the member listens on and advertises. The lists are sorted; only `listenMetrics` may be empty.
+    public record Addresses(
+            List<Url> listenPeer,
+            List<Url> listenClient,
+            List<Url> listenMetrics,
+            List<Url> advertisePeer,
+            List<Url> advertiseClient) {}
+
+    /// How a member without data bootstraps.
+    ///
+    /// @param initialCluster the initial members as `name=url,...`
+    /// @param token          the cluster token, an input to the cluster ID
+    public record Bootstrap(String initialCluster, String token) {}
+
+    /// Raft timing and log retention.
+    ///
+    /// @param heartbeatMillis  the heartbeat interval
+    /// @param electionMillis   the election timeout
+    /// @param tickAdvance      whether a new or restarted member may skip most of its first election timeout
+    /// @param snapshotCount    the number of applied entries between two snapshots
+    /// @param maxSnapshotFiles the number of snapshot files to retain; 0 retains all
+    /// @param maxWalFiles      the number of WAL files to retain; 0 retains all
+    public record Raft(
+            long heartbeatMillis,
+            long electionMillis,
+            TickAdvance tickAdvance,
+            long snapshotCount,
+            long maxSnapshotFiles,
+            long maxWalFiles) {}
+
+    /// Whether election ticks are fast-forwarded at startup.
+    public enum TickAdvance {
+        /// Skips most of the first election timeout.
+        FAST_FORWARD,
+        /// Waits for a full election timeout.
+        WAIT
+    }
+
+    /// The backend quota and request limits.
+    ///
+    /// @param quotaBytes      the backend size that stops writes; 0 selects 2 GiB, and a negative value means no
+    ///     limit
+    /// @param maxTxnOps       the maximum number of compares, and of operations in one branch, of a transaction
+    /// @param maxRequestBytes the maximum size of a proposal as it is written to the Raft log
+    public record Limits(long quotaBytes, int maxTxnOps, int maxRequestBytes) {}
+
+    /// What happens to free space in the backend file.
+    public enum FreeSpace {
+        /// The file shrinks gradually while the member serves requests.
+        GIVEN_BACK,
+        /// The space stays in the file until new data reuses it or the backend is defragmented.
+        KEPT
+    }
+
+    /// gRPC keepalive on client connections.
+    ///
+    /// @param minTimeNanos  clients that ping more often are disconnected; 0 selects gRPC's default
+    /// @param intervalNanos the interval of server pings; 0 disables them
+    /// @param timeoutNanos  the time after which an unacknowledged ping closes the connection; 0 disables pings
+    public record KeepAlive(long minTimeNanos, long intervalNanos, long timeoutNanos) {}
+
+    /// Log levels and destination.
+    ///
+    /// @param packageLevels levels per package as `package=LEVEL,...`; may be empty
+    public record Logging(Verbosity verbosity, String packageLevels, Output output) {}
+
+    /// The log level of packages that have no level of their own.
+    public enum Verbosity {
+        INFO,
+        DEBUG
+    }
+
+    /// The log destination.
+    public enum Output {
+        /// The journal under systemd, otherwise standard error.
+        DEFAULT,
+        STDOUT,
+        STDERR
+    }
+
+    /// The level of detail of the metrics.
+    public enum MetricsDetail {
+        BASIC,
+        /// Adds latency histograms for RPCs.
+        EXTENSIVE
+    }
+
+    /// Whether the client URLs serve `/debug/pprof/`.
+    public enum Profiling {
+        NONE,
+        SERVED
+    }
+
+    /// TLS and authentication tokens.
+    ///
+    /// @param clients      TLS for client connections
+    /// @param peers        TLS for peer connections
+    /// @param peerName     the common name required in peer certificates; empty allows any
+    /// @param peerAddress  whether the subject alternative names in peer certificates are verified
+    /// @param cipherSuites TLS cipher suites by Go's names; empty selects the TLS library's defaults
+    /// @param token        the token type: `simple`, or `jwt,` followed by its options; empty for none
+    /// @param tokenSeconds the time after which an unused simple token expires
+    public record Security(
+            Tls clients,
+            Tls peers,
+            String peerName,
+            PeerAddress peerAddress,
+            List<String> cipherSuites,
+            String token,
+            long tokenSeconds) {}
+
+    /// Whether a peer's certificate must name the address that the peer connects from.
+    public enum PeerAddress {
+        MUST_BE_NAMED,
+        ANY
+    }
+
+    /// TLS settings for client or peer connections. A path is empty if it is not set.
+    ///
+    /// @param certificate the certificate file
+    /// @param key         the private key file
+    /// @param authority   the deprecated `--ca-file`: trusted CAs, which also makes client certificates required
+    /// @param trust       the file of trusted CA certificates
+    /// @param revoked     the certificate revocation list file
+    /// @param demand      whether client certificates are required
+    /// @param auto        whether a self-signed certificate is generated if none is set
+    public record Tls(
+            String certificate,
+            String key,
+            String authority,
+            String trust,
+            String revoked,
+            boolean demand,
+            boolean auto) {
+        /// No TLS.
+        public static final Tls NONE = new Tls("", "", "", "", "", false, false);
+
+        /// Whether there is neither a certificate nor a key.
+        public boolean isEmpty() {
+            return certificate.isEmpty() && key.isEmpty();
+        }
+
+        /// Returns a copy that does not generate a certificate.
+        public Tls withoutAuto() {
+            return new Tls(certificate, key, authority, trust, revoked, demand, false);
+        }
+    }
+
+    /// Access rules for browsers.
+    ///
+    /// @param origins the origins allowed by CORS; `*` allows any, and an empty list none
+    /// @param hosts   the host names accepted in HTTP requests without TLS; `*` or an empty list accepts any
+    public record Web(List<String> origins, List<String> hosts) {}
+
+    /// Returns the configuration that the server would run with, given these flags and no environment variables.
+    ///
+    /// @throws IllegalArgumentException if the server would not start a member; the message gives the reason
+    public static Config ofFlags(String... flags) {
+        try {
+            return of(new FlagReader().read(List.of(flags), Map.of()));
+        } catch (Flags.HelpRequested | FlagReader.VersionRequested _) {
+            throw new IllegalArgumentException("--help and --version do not start a member");
+        } catch (Flags.BadFlag | ConflictException | FatalConfigException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+    }
+
+    /// Returns a builder that starts from the default of every flag.
+    public static Builder builder() {
+        return ofFlags().toBuilder();
+    }
+
+    /// Returns a builder that starts from this configuration.
+    public Builder toBuilder() {
+        return new Builder(this);
+    }
+
+    /// Builds a [Config]. Each method replaces the component of the same name.
+    ///
+    /// Like the constructors, and unlike [Config#ofFlags], the builder neither checks components against each other
+    /// nor derives one from another: a new name changes neither the data directory nor the initial cluster.
+    ///
+    /// Confined to one thread.
+    public static final class Builder {
+        private String name;
+        private String dataDir;
+        private @Nullable String walDir;
+        private Addresses addresses;
+        private Bootstrap bootstrap;
+        private Clustering clustering;
+        private Raft raft;
+        private Limits limits;
+        private KeepAlive keepAlive;
+        private Logging logging;
+        private MetricsDetail metrics;
+        private Security security;
+        private Web web;
+        private Retention retention;
+        private FreeSpace freeSpace;
+        private long progressIntervalNanos;
+        private Profiling profiling;
+        private Settings settings;
+
+        private Builder(Config from) {
+            name = from.name();
+            dataDir = from.dataDir();
+            walDir = from.walDir();
+            addresses = from.addresses();
+            bootstrap = from.bootstrap();
+            clustering = from.clustering();
+            raft = from.raft();
+            limits = from.limits();
+            keepAlive = from.keepAlive();
+            logging = from.logging();
+            metrics = from.metrics();
+            security = from.security();
+            web = from.web();
+            retention = from.retention();
+            freeSpace = from.freeSpace();
+            progressIntervalNanos = from.progressIntervalNanos();
+            profiling = from.profiling();
+            settings = from.settings();
+        }
+
+        @CanIgnoreReturnValue
+        public Builder name(String name) {
+            this.name = Objects.requireNonNull(name);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder dataDir(String dataDir) {
+            this.dataDir = Objects.requireNonNull(dataDir);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder walDir(@Nullable String walDir) {
+            this.walDir = walDir;
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder addresses(Addresses addresses) {
+            this.addresses = Objects.requireNonNull(addresses);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder bootstrap(Bootstrap bootstrap) {
+            this.bootstrap = Objects.requireNonNull(bootstrap);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder clustering(Clustering clustering) {
+            this.clustering = Objects.requireNonNull(clustering);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder raft(Raft raft) {
+            this.raft = Objects.requireNonNull(raft);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder limits(Limits limits) {
+            this.limits = Objects.requireNonNull(limits);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder keepAlive(KeepAlive keepAlive) {
+            this.keepAlive = Objects.requireNonNull(keepAlive);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder logging(Logging logging) {
+            this.logging = Objects.requireNonNull(logging);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder metrics(MetricsDetail metrics) {
+            this.metrics = Objects.requireNonNull(metrics);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder security(Security security) {
+            this.security = Objects.requireNonNull(security);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder web(Web web) {
+            this.web = Objects.requireNonNull(web);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder retention(Retention retention) {
+            this.retention = Objects.requireNonNull(retention);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder freeSpace(FreeSpace freeSpace) {
+            this.freeSpace = Objects.requireNonNull(freeSpace);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder progressIntervalNanos(long progressIntervalNanos) {
+            this.progressIntervalNanos = progressIntervalNanos;
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder profiling(Profiling profiling) {
+            this.profiling = Objects.requireNonNull(profiling);
+            return this;
+        }
+
+        @CanIgnoreReturnValue
+        public Builder settings(Settings settings) {
+            this.settings = Objects.requireNonNull(settings);
+            return this;
+        }
+
+        /// Changes one of the [Settings], as [Settings#with] does.
+        @CanIgnoreReturnValue
+        public Builder set(String flag, String value) {
+            return settings(settings.with(flag, value));
+        }
+
+        public Config build() {
+            return new Config(
+                    name,
+                    dataDir,
+                    walDir,
+                    addresses,
+                    bootstrap,
+                    clustering,
+                    raft,
+                    limits,
+                    keepAlive,
+                    logging,
+                    metrics,
+                    security,
+                    web,
+                    retention,
+                    freeSpace,
+                    progressIntervalNanos,
+                    profiling,
+                    settings);
+        }
+    }
+
+    /// Converts flags that [FlagReader] has validated.
+    static Config of(Flags flags) throws FatalConfigException {
+        var walDir = flags.text("wal-dir");
+        var tickAdvance = flags.bool("initial-election-tick-advance") ? TickAdvance.FAST_FORWARD : TickAdvance.WAIT;
+        return new Config(
+                flags.text("name"),
+                flags.text("data-dir"),
+                walDir.isEmpty() ? null : walDir,
+                new Addresses(
+                        flags.urls("listen-peer-urls"),
+                        flags.urls("listen-client-urls"),
+                        flags.urls("listen-metrics-urls"),
+                        flags.urls("initial-advertise-peer-urls"),
+                        flags.urls("advertise-client-urls")),
+                new Bootstrap(flags.text("initial-cluster"), flags.text("initial-cluster-token")),
+                clustering(flags),
+                new Raft(
+                        flags.number("heartbeat-interval"),
+                        flags.number("election-timeout"),
+                        tickAdvance,
+                        flags.number("snapshot-count"),
+                        flags.number("max-snapshots"),
+                        flags.number("max-wals")),
+                new Limits(
+                        flags.number("quota-backend-bytes"),
+                        Math.toIntExact(flags.number("max-txn-ops")),
+                        Math.toIntExact(flags.number("max-request-bytes"))),
+                new KeepAlive(
+                        flags.durationNanos("grpc-keepalive-min-time"),
+                        flags.durationNanos("grpc-keepalive-interval"),
+                        flags.durationNanos("grpc-keepalive-timeout")),
+                new Logging(
+                        flags.bool("debug") ? Verbosity.DEBUG : Verbosity.INFO,
+                        flags.text("log-package-levels"),
+                        Output.valueOf(flags.text("log-output").toUpperCase(Locale.ROOT))),
+                flags.text("metrics").equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
+                security(flags),
+                new Web(FlagValues.set(flags.text("cors")), FlagValues.set(flags.text("host-whitelist"))),
+                FlagReader.retention(flags),
+                flags.bool("online-defrag") ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
+                progressIntervalNanos(flags),
+                flags.bool("enable-pprof") || flags.bool("debug") ? Profiling.SERVED : Profiling.NONE,
+                Settings.of(flags));
+    }
+
+    /// As in etcd, 0 and negative values select the default.
+    private static long progressIntervalNanos(Flags flags) {
+        var older = "experimental-watch-progress-notify-interval";
+        long nanos = flags.durationNanos(flags.isChanged(older) ? older : "watch-progress-notify-interval");
+        return nanos <= 0 ? DEFAULT_PROGRESS_NANOS : Math.max(nanos, MIN_PROGRESS_NANOS);
+    }
+
+    private static Security security(Flags flags) {
+        return new Security(
+                tls(flags, "", "client-"),
+                tls(flags, "peer-", "peer-"),
+                flags.text("peer-cert-allowed-cn"),
+                flags.bool("experimental-peer-skip-client-san-verification")
+                        ? PeerAddress.ANY
+                        : PeerAddress.MUST_BE_NAMED,
+                FlagValues.list(flags.text("cipher-suites")),
+                flags.text("auth-token"),
+                flags.number("auth-token-ttl"));
+    }
+
+    private static Tls tls(Flags flags, String side, String revocationSide) {
+        return new Tls(
+                flags.text(side + "cert-file"),
+                flags.text(side + "key-file"),
+                flags.text(side + "ca-file"),
+                flags.text(side + "trusted-ca-file"),
+                flags.text(revocationSide + "crl-file"),
+                flags.bool(side + "client-cert-auth"),
+                flags.bool(side + "auto-tls"));
+    }
+
+    private static Clustering clustering(Flags flags) {
+        return new Clustering(
+                flags.text("initial-cluster-state").equals(FlagReader.EXISTING) ? Beginning.JOIN : Beginning.FOUND,
+                flags.bool("force-new-cluster") ? Restart.ALONE : Restart.AS_MEMBER,
+                flags.bool("strict-reconfig-check") ? Caution.STRICT : Caution.NONE,
+                flags.bool("pre-vote"),
+                flags.bool("experimental-initial-corrupt-check")
+                        || FlagValues.set(flags.text("feature-gates")).contains(FlagReader.INITIAL_CHECK + "=true"),
+                flags.durationNanos("experimental-corrupt-check-time"));
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagSpec.Kind;
 import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.config.YamlDocument.BadFile;
 import dev.cetera.config.YamlDocument.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,22 +13,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The values of flags, read from a configuration file in YAML or JSON by etcd's rules: keys are the names of
-/// flags, in any case; types are strict; `null` leaves a default; URLs are one string, spans of time are
-/// nanoseconds; what guards connections stands in two sections. The refusals are worded as by Go's decoder.
+/// Reads flag values from a YAML or JSON configuration file by etcd's rules.
+///
+/// Keys are case-insensitive flag names, types are strict, and `null` keeps a default. A URL list is one string,
+/// durations are nanoseconds, and the TLS settings are in two sections. Errors have the texts of Go's decoder.
 ///
 /// Confined to the thread that starts the program.
 final class ConfigFile {
-    /// The file says something that it cannot; the message is Go's.
-    static final class BadFile extends Exception {
-        private static final long serialVersionUID = 1;
-
-        BadFile(String message) {
-            super(message);
-        }
-    }
-
-    /// The file is readable, but a value in it ends the program on the spot.
+    /// The file is well-formed, but one of its values is a fatal error.
     static final class BadValue extends Exception {
         private static final long serialVersionUID = 1;
         /// The package that the line is from.
@@ -78,9 +71,9 @@ final class ConfigFile {
         known.values().removeIf(spec -> spec.kind() == Kind.RETIRED);
     }
 
-    /// Gives the flags the values that are in a file.
+    /// Sets the flags to the values in a file.
     ///
-    /// @return keys that mean nothing
+    /// @return the unknown keys
     static List<String> read(String text, Flags flags) throws BadFile, BadValue {
         var file = new ConfigFile(flags);
         file.read(YamlDocument.parse(text));

@@ -1,9 +1,7 @@
 package dev.cetera.config;
 
-import dev.cetera.config.CommandLine.Note;
-import dev.cetera.config.CommandLine.Weight;
-import dev.cetera.config.Config.Addresses;
-import dev.cetera.config.Config.Bootstrap;
+import dev.cetera.config.Note.Moment;
+import dev.cetera.config.Note.Weight;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -13,50 +11,43 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The two defaults that depend on other flags: a member that listens everywhere and was not told what to
-/// advertise advertises the host of the default route, and a member with a name of its own is its own initial
-/// cluster.
+/// Fills in two defaults that depend on other flags. A member that listens on `0.0.0.0` and has the default advertise
+/// URL advertises the host of the default route. A member with a non-default name and the default initial cluster forms
+/// a cluster of one. Stateless.
 final class DefaultHost {
+    private static final String ADVERTISE_PEER = "initial-advertise-peer-urls";
+    private static final String ADVERTISE_CLIENT = "advertise-client-urls";
     private static final String ANY = "0.0.0.0";
-    /// Any address beyond the local networks: connecting a datagram socket sends nothing, it only picks the
-    /// route.
+    /// An address outside the local networks. Connecting a datagram socket sends nothing; it only selects a route.
     private static final InetSocketAddress ELSEWHERE = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
 
     private DefaultHost() {}
 
-    static Config fillIn(Config config, List<Note> notes) {
-        var known = config.addresses();
+    static void fillIn(Flags flags, List<Note> notes) {
+        var listenPeer = flags.urls("listen-peer-urls");
+        var listenClient = flags.urls("listen-client-urls");
         boolean peer =
-                listensEverywhere(known.listenPeer()) && isDefault(known.advertisePeer(), ServerFlags.DEFAULT_PEER_URL);
-        boolean client = listensEverywhere(known.listenClient())
-                && isDefault(known.advertiseClient(), ServerFlags.DEFAULT_CLIENT_URL);
-        var filled = config;
-        if (peer || client) {
-            var host = defaultRouteHost();
-            if (host != null) {
-                notes.add(new Note(
-                        Weight.INFO,
-                        "etcdmain",
-                        "advertising using detected default host " + GoStrconv.quote(host),
-                        CommandLine.Moment.STARTING));
-                filled = config.withAddresses(new Addresses(
-                        known.listenPeer(),
-                        known.listenClient(),
-                        known.listenMetrics(),
-                        peer ? at(host, known.listenPeer().getFirst()) : known.advertisePeer(),
-                        client ? at(host, known.listenClient().getFirst()) : known.advertiseClient()));
+                listensEverywhere(listenPeer) && isDefault(flags.urls(ADVERTISE_PEER), ServerFlags.DEFAULT_PEER_URL);
+        boolean client = listensEverywhere(listenClient)
+                && isDefault(flags.urls(ADVERTISE_CLIENT), ServerFlags.DEFAULT_CLIENT_URL);
+        var host = peer || client ? defaultRouteHost() : null;
+        if (host != null) {
+            var text = "advertising using detected default host " + GoStrconv.quote(host);
+            notes.add(new Note(Weight.INFO, "etcdmain", text, Moment.STARTING));
+            if (peer) {
+                flags.put(ADVERTISE_PEER, at(host, listenPeer.getFirst()));
+            }
+            if (client) {
+                flags.put(ADVERTISE_CLIENT, at(host, listenClient.getFirst()));
             }
         }
-        var bootstrap = filled.bootstrap();
-        if (!filled.name().equals("default")
-                && bootstrap.initialCluster().equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
-            var name = filled.name();
-            var itself = filled.addresses().advertisePeer().stream()
+        var name = flags.text("name");
+        if (!name.equals("default") && flags.text("initial-cluster").equals(ServerFlags.DEFAULT_INITIAL_CLUSTER)) {
+            var itself = flags.urls(ADVERTISE_PEER).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));
-            filled = filled.withBootstrap(new Bootstrap(itself, bootstrap.token()));
+            flags.put("initial-cluster", itself);
         }
-        return filled;
     }
 
     private static boolean listensEverywhere(List<Url> urls) {
@@ -67,8 +58,8 @@ final class DefaultHost {
         return urls.size() == 1 && urls.getFirst().toString().equals(only);
     }
 
-    private static List<Url> at(String host, Url listen) {
-        return List.of(new Url(listen.scheme(), host, listen.port()));
+    private static String at(String host, Url listen) {
+        return new Url(listen.scheme(), host, listen.port()).toString();
     }
 
     private static @Nullable String defaultRouteHost() {

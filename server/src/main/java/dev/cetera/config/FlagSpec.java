@@ -1,14 +1,18 @@
 package dev.cetera.config;
 
 import dev.cetera.config.FlagValues.BadLiteral;
+import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 
 /// One flag of the server program. Immutable.
 ///
 /// @param fallback the text of the default, as `--help` shows it
 /// @param choices  for [Kind#CHOICE]
-/// @param serving  whether this version can do what a value other than the default asks for
+/// @param serving  whether this version supports values other than the default
 record FlagSpec(String name, Kind kind, String fallback, List<String> choices, Support serving, String help) {
+    static final String VARIABLE_PREFIX = "ETCD_";
+
     enum Kind {
         STRING,
         BOOL,
@@ -17,56 +21,63 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         DURATION,
         URLS,
         CHOICE,
-        /// Known from old releases; takes anything and does nothing.
+        /// A flag of old etcd releases. It accepts any value and has no effect.
         RETIRED
     }
 
     enum Support {
+        /// Accepted, and stored in a dedicated component of the configuration if it has an effect.
         SERVED,
-        /// Accepted with its default alone.
+        /// Accepted, and stored by name in the configuration's settings. Use this for new flags.
+        SETTING,
+        /// Only the default is accepted.
         REFUSED,
-        /// The same as long as the member is new; later without effect, as in etcd.
+        /// Only the default is accepted at bootstrap. Once the member has a WAL the flag is ignored, as in etcd.
         REFUSED_AT_FIRST
+    }
+
+    boolean isSupported() {
+        return serving == Support.SERVED || serving == Support.SETTING;
     }
 
     boolean isBoolean() {
         return kind == Kind.BOOL || kind == Kind.RETIRED;
     }
 
-    /// Checks the type of a value.
-    void check(String value) throws BadLiteral {
-        switch (kind) {
-            case STRING, RETIRED -> {}
-            case BOOL -> FlagValues.bool(value);
-            case UINT -> FlagValues.unsigned(value);
-            case INT64 -> FlagValues.signed(value);
+    /// The environment variable that sets this flag.
+    String variable() {
+        return VARIABLE_PREFIX + name.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+
+    /// Parses a value into a `String`, `Boolean`, `Long`, `Duration` or `List<Url>`, depending on the kind.
+    Object parse(String value) throws BadLiteral {
+        return switch (kind) {
+            case STRING, RETIRED -> value;
+            case BOOL -> Boolean.valueOf(FlagValues.bool(value));
+            case UINT -> Long.valueOf(FlagValues.unsigned(value));
+            case INT64 -> Long.valueOf(FlagValues.signed(value));
             case DURATION -> {
                 try {
-                    FlagValues.durationNanos(value);
+                    yield Duration.ofNanos(FlagValues.durationNanos(value));
                 } catch (BadLiteral _) {
                     throw new BadLiteral("parse error"); // the flag package hides which part was wrong
                 }
             }
-            case URLS -> Url.list(value);
+            case URLS -> value.isEmpty() && fallback.isEmpty() ? List.of() : Url.list(value);
             case CHOICE -> {
                 if (!choices.contains(value)) {
                     throw new BadLiteral("invalid value");
                 }
+                yield value;
             }
-        }
+        };
     }
 
-    /// Whether two values that passed [#check] mean the same.
+    /// Whether two valid values are equal after parsing.
     boolean same(String one, String other) {
         try {
-            return switch (kind) {
-                case STRING, CHOICE, RETIRED -> one.equals(other);
-                case BOOL -> FlagValues.bool(one) == FlagValues.bool(other);
-                case UINT -> FlagValues.unsigned(one) == FlagValues.unsigned(other);
-                case INT64 -> FlagValues.signed(one) == FlagValues.signed(other);
-                case DURATION -> FlagValues.durationNanos(one) == FlagValues.durationNanos(other);
-                case URLS -> one.equals(other) || Url.list(one).equals(Url.list(other));
-            };
+            // A configuration file can set a choice that only a later check rejects.
+            return one.equals(other) || (kind != Kind.CHOICE && parse(one).equals(parse(other)));
         } catch (BadLiteral unchecked) {
             throw new IllegalStateException(unchecked);
         }

@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Values of flags, read from arguments by the rules of Go's flag package: one dash or two, `=value` or the
-/// next argument, booleans without a value of their own, and nothing after the first argument that is no flag.
+/// Flag values, parsed by the rules of Go's `flag` package: one dash or two, a value after `=` or in the next argument,
+/// no separate value for booleans, and no flags after the first non-flag argument.
+///
 /// Confined to the thread that starts the program.
 final class Flags {
     private final Map<String, FlagSpec> specs = new TreeMap<>();
@@ -95,12 +96,12 @@ final class Flags {
 
     /// Sets a known flag from elsewhere than the arguments.
     void set(String name, String value) throws BadLiteral {
-        spec(name).check(value);
+        var _ = spec(name).parse(value);
         values.put(name, value);
         set.add(name);
     }
 
-    /// Sets a known flag to what was looked at already.
+    /// Sets a known flag to a value that is already validated.
     void put(String name, String value) {
         values.put(spec(name).name(), value);
         set.add(name);
@@ -121,7 +122,7 @@ final class Flags {
         return isSet(name) && !spec.same(text(name), spec.fallback());
     }
 
-    /// What stood behind the flags.
+    /// The arguments after the flags.
     List<String> rest() {
         return rest;
     }

@@ -1,30 +1,31 @@
 package dev.cetera.config;
 
-/// How much of the keys' history is kept. Immutable.
+/// How much key history auto-compaction keeps. Immutable.
 public sealed interface Retention {
-    /// Nothing is ever compacted of its own accord.
+    /// Disables auto-compaction.
     Retention ALL = new All();
 
+    /// Keeps all history.
     record All() implements Retention {}
 
-    /// The history of a span of time.
+    /// Keeps the history of a period of time.
     ///
-    /// @param nanos more than 0
+    /// @param nanos the length of the period; positive
     record Period(long nanos) implements Retention {
         public Period {
             if (nanos <= 0) {
-                throw new IllegalArgumentException("a period of " + nanos + " ns");
+                throw new IllegalArgumentException("retention period must be positive, got " + nanos + " ns");
             }
         }
     }
 
-    /// The newest revisions.
+    /// Keeps the most recent revisions.
     ///
-    /// @param count more than 0
+    /// @param count the number of revisions; positive
     record Revisions(long count) implements Retention {
         public Revisions {
             if (count <= 0) {
-                throw new IllegalArgumentException(count + " revisions");
+                throw new IllegalArgumentException("retained revision count must be positive, got " + count);
             }
         }
     }

@@ -15,11 +15,15 @@ import static dev.cetera.config.FlagSpec.Support.SERVED;
 import dev.cetera.config.FlagSpec.Kind;
 import dev.cetera.config.FlagSpec.Support;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The table of etcd 3.3's flags: names, types, defaults, and what this version serves of them.
+/// The flag table: names, types, defaults, support status and descriptions. `--help` and `docs/flags.md` are generated
+/// from it. Immutable.
+///
+/// To add a flag, add a row with [Support#SETTING] and read its value from the configuration's settings.
 final class ServerFlags {
     static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
     static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -27,26 +31,27 @@ final class ServerFlags {
 
     static final String USAGE = """
             usage: cetera [flags]
-                   runs one member of a cluster, or a cluster of one
+                   Start a member.
 
                    cetera --version
-                   says which release it is
+                   Print the version.
 
                    cetera -h | --help
-                   explains the flags
+                   Describe the flags.
 
                    cetera --config-file PATH
-                   reads all settings from a file in YAML or JSON, and nothing else
+                   Read all settings from a YAML or JSON file; ignore other flags and variables.
             """;
 
-    /// What stands above a group of flags beside its title.
-    private static final Map<String, String> REMARKS = Map.of(
+    /// The text below the title of a group.
+    static final Map<String, String> REMARKS = Map.of(
             "proxy",
-            "Proxies belong to the v2 API, which this version does not serve.\n",
+            "The proxy is part of the v2 API, which this version does not support.\n",
             "unsafe",
-            "What stands here gives up guarantees of consensus; know what you do.\n");
+            "These flags can break the guarantees of the consensus protocol.\n");
 
-    private static final Map<String, List<FlagSpec>> GROUPS = groups();
+    /// The flags by group title, in the order of `--help`, which omits the group with the empty title.
+    static final Map<String, List<FlagSpec>> GROUPS = Collections.unmodifiableMap(groups());
 
     private ServerFlags() {}
 
@@ -71,15 +76,26 @@ final class ServerFlags {
         return out.toString();
     }
 
+    static String shownDefault(FlagSpec flag) {
+        return flag.name().equals("data-dir") ? "${name}.etcd" : flag.fallback();
+    }
+
+    static boolean isDeprecated(FlagSpec flag) {
+        return flag.name().endsWith("ca-file") && !flag.name().contains("trusted");
+    }
+
     private static void help(FlagSpec flag, StringBuilder out) {
-        var fallback = flag.name().equals("data-dir") ? "${name}.etcd" : flag.fallback();
-        out.append("\t--").append(flag.name()).append(" '").append(fallback).append('\'');
-        out.append(flag.name().endsWith("ca-file") && !flag.name().contains("trusted") ? " [DEPRECATED]\n" : "\n");
+        out.append("\t--")
+                .append(flag.name())
+                .append(" '")
+                .append(shownDefault(flag))
+                .append('\'');
+        out.append(isDeprecated(flag) ? " [DEPRECATED]\n" : "\n");
         out.append("\t\t").append(flag.help());
         if (!flag.choices().isEmpty()) {
             out.append(" ('").append(String.join("', '", flag.choices())).append("').");
         }
-        out.append(flag.serving() != SERVED ? "\n\t\tNot served by this version.\n" : "\n");
+        out.append(!flag.isSupported() ? "\n\t\tNot supported by this version.\n" : "\n");
     }
 
     private static Map<String, List<FlagSpec>> groups() {
@@ -97,11 +113,16 @@ final class ServerFlags {
         return groups;
     }
 
-    /// What the usage explains, and what old releases had.
+    /// Flags that the usage text describes, and obsolete flags.
     private static List<FlagSpec> silent() {
         var silent = new ArrayList<FlagSpec>();
-        silent.add(flag("config-file", STRING, "", SERVED, "Configuration file that replaces all flags."));
-        silent.add(flag("version", BOOL, "false", SERVED, "Print the release and exit."));
+        silent.add(flag(
+                "config-file",
+                STRING,
+                "",
+                SERVED,
+                "Path to a YAML or JSON configuration file. All other flags and variables are ignored."));
+        silent.add(flag("version", BOOL, "false", SERVED, "Print the version and exit."));
         for (var name : List.of(
                 "cluster-active-size",
                 "cluster-remove-delay",
@@ -118,49 +139,145 @@ final class ServerFlags {
                 "vv",
                 "test.coverprofile",
                 "test.outputdir")) {
-            silent.add(flag(name, RETIRED, "", SERVED, "No longer does anything."));
+            silent.add(flag(name, RETIRED, "", SERVED, "Obsolete. Has no effect."));
         }
         return List.copyOf(silent);
     }
 
     private static List<FlagSpec> member() {
         return List.of(
-                flag("name", STRING, "default", SERVED, "Name of this member, unique in its cluster."),
-                flag("data-dir", STRING, "", SERVED, "Where the member lives; <name>.etcd when empty."),
-                flag("wal-dir", STRING, "", SERVED, "Another directory for the log alone."),
-                flag("snapshot-count", UINT, "100000", SERVED, "Applied entries between two snapshots."),
-                flag("heartbeat-interval", UINT, "100", SERVED, "Milliseconds between a leader's heartbeats."),
-                flag("election-timeout", UINT, "1000", SERVED, "Milliseconds without leader before an election."),
-                flag("pre-vote", BOOL, "false", SERVED, "Ask for votes before disturbing a leader (of etcd 3.4)."),
-                flag("initial-election-tick-advance", BOOL, "true", SERVED, "Shorten the first election timeout."),
-                flag("listen-peer-urls", URLS, DEFAULT_PEER_URL, SERVED, "Addresses for other members."),
-                flag("listen-client-urls", URLS, DEFAULT_CLIENT_URL, SERVED, "Addresses for clients."),
-                flag("max-snapshots", UINT, "5", SERVED, "Snapshot files to keep; 0 keeps all."),
-                flag("max-wals", UINT, "5", SERVED, "Log files to keep; 0 keeps all."),
-                flag("cors", STRING, "", SERVED, "Origins that browsers may come from."),
-                flag("host-whitelist", STRING, "*", SERVED, "Names to be called by without TLS (of etcd 3.4)."),
-                flag("quota-backend-bytes", INT64, "0", SERVED, "Backend size that stops writes; 0 is 2 GiB."),
-                flag("online-defrag", BOOL, "true", SERVED, "Give free space of the backend back while serving."),
-                flag("max-txn-ops", UINT, "128", SERVED, "Operations in one branch of a transaction."),
-                flag("max-request-bytes", UINT, "1572864", SERVED, "Largest proposal."),
-                flag("grpc-keepalive-min-time", DURATION, "5s", SERVED, "Shortest interval of client pings."),
-                flag("grpc-keepalive-interval", DURATION, "2h0m0s", SERVED, "Interval of server pings; 0 for none."),
-                flag("grpc-keepalive-timeout", DURATION, "20s", SERVED, "Wait for a ping's answer; 0 for none."));
+                flag("name", STRING, "default", SERVED, "Human-readable name of this member, unique in its cluster."),
+                flag("data-dir", STRING, "", SERVED, "Path to the data directory."),
+                flag(
+                        "wal-dir",
+                        STRING,
+                        "",
+                        SERVED,
+                        "Path to a dedicated WAL directory, instead of the one in the data directory."),
+                flag("snapshot-count", UINT, "100000", SERVED, "Number of applied entries between two snapshots."),
+                flag(
+                        "heartbeat-interval",
+                        UINT,
+                        "100",
+                        SERVED,
+                        "Interval between the leader's heartbeats, in milliseconds."),
+                flag(
+                        "election-timeout",
+                        UINT,
+                        "1000",
+                        SERVED,
+                        "Time without a heartbeat before an election starts, in milliseconds."),
+                flag(
+                        "pre-vote",
+                        BOOL,
+                        "false",
+                        SERVED,
+                        "Run Raft's pre-vote phase so that a rejoining member does not disrupt the leader (from etcd 3.4)."),
+                flag(
+                        "initial-election-tick-advance",
+                        BOOL,
+                        "true",
+                        SERVED,
+                        "Fast-forward election ticks at startup to shorten the first election timeout."),
+                flag(
+                        "listen-peer-urls",
+                        URLS,
+                        DEFAULT_PEER_URL,
+                        SERVED,
+                        "Comma-separated URLs to listen on for peer traffic."),
+                flag(
+                        "listen-client-urls",
+                        URLS,
+                        DEFAULT_CLIENT_URL,
+                        SERVED,
+                        "Comma-separated URLs to listen on for client traffic."),
+                flag("max-snapshots", UINT, "5", SERVED, "Maximum number of snapshot files to retain; 0 retains all."),
+                flag("max-wals", UINT, "5", SERVED, "Maximum number of WAL files to retain; 0 retains all."),
+                flag("cors", STRING, "", SERVED, "Comma-separated origins allowed by CORS; * allows any."),
+                flag(
+                        "host-whitelist",
+                        STRING,
+                        "*",
+                        SERVED,
+                        "Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4)."),
+                flag(
+                        "quota-backend-bytes",
+                        INT64,
+                        "0",
+                        SERVED,
+                        "Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit."),
+                flag(
+                        "online-defrag",
+                        BOOL,
+                        "true",
+                        SERVED,
+                        "Shrink the backend file gradually while serving, when much of it is free (Cetera only)."),
+                flag(
+                        "max-txn-ops",
+                        UINT,
+                        "128",
+                        SERVED,
+                        "Maximum number of operations in one branch of a transaction."),
+                flag("max-request-bytes", UINT, "1572864", SERVED, "Maximum size of a write request, in bytes."),
+                flag(
+                        "grpc-keepalive-min-time",
+                        DURATION,
+                        "5s",
+                        SERVED,
+                        "Minimum interval between client pings; 0 means 5 minutes."),
+                flag(
+                        "grpc-keepalive-interval",
+                        DURATION,
+                        "2h0m0s",
+                        SERVED,
+                        "Interval between server pings; 0 disables them."),
+                flag(
+                        "grpc-keepalive-timeout",
+                        DURATION,
+                        "20s",
+                        SERVED,
+                        "Time to wait for a ping response before closing the connection; 0 disables pings."));
     }
 
     private static List<FlagSpec> clustering() {
         return List.of(
-                flag("initial-advertise-peer-urls", URLS, DEFAULT_PEER_URL, SERVED, "Own addresses told to members."),
-                flag("advertise-client-urls", URLS, DEFAULT_CLIENT_URL, SERVED, "Own addresses told to clients."),
-                flag("initial-cluster", STRING, DEFAULT_INITIAL_CLUSTER, SERVED, "name=url of every first member."),
-                choice("initial-cluster-state", "new", SERVED, "Found a cluster or join one", "new", "existing"),
-                flag("initial-cluster-token", STRING, "etcd-cluster", SERVED, "Makes the cluster's id unique."),
-                flag("discovery", STRING, "", REFUSED_AT_FIRST, "URL of a discovery service."),
+                flag(
+                        "initial-advertise-peer-urls",
+                        URLS,
+                        DEFAULT_PEER_URL,
+                        SERVED,
+                        "Comma-separated peer URLs of this member to advertise to the cluster."),
+                flag(
+                        "advertise-client-urls",
+                        URLS,
+                        DEFAULT_CLIENT_URL,
+                        SERVED,
+                        "Comma-separated client URLs of this member to advertise to clients."),
+                flag(
+                        "initial-cluster",
+                        STRING,
+                        DEFAULT_INITIAL_CLUSTER,
+                        SERVED,
+                        "Members of the initial cluster, as comma-separated name=peer-URL pairs."),
+                choice(
+                        "initial-cluster-state",
+                        "new",
+                        SERVED,
+                        "Whether to bootstrap a new cluster or join an existing one",
+                        "new",
+                        "existing"),
+                flag(
+                        "initial-cluster-token",
+                        STRING,
+                        "etcd-cluster",
+                        SERVED,
+                        "Token that makes the cluster ID unique at bootstrap."),
+                flag("discovery", STRING, "", REFUSED_AT_FIRST, "Discovery URL used to bootstrap the cluster."),
                 choice(
                         "discovery-fallback",
                         "proxy",
                         SERVED,
-                        "When discovery finds a full cluster; no effect in this version",
+                        "Has no effect in this version. Action when discovery finds a full cluster",
                         "proxy",
                         "exit"),
                 flag(
@@ -168,110 +285,211 @@ final class ServerFlags {
                         STRING,
                         "",
                         SERVED,
-                        "HTTP proxy on the way to the discovery service. No effect in this version."),
-                flag("discovery-srv", STRING, "", REFUSED_AT_FIRST, "DNS domain of the cluster."),
-                flag("strict-reconfig-check", BOOL, "true", SERVED, "Refuse member changes that lose the quorum."),
-                flag("enable-v2", BOOL, "true", SERVED, "Serve the v2 API (not part of this version)."),
+                        "HTTP proxy for requests to the discovery service. Has no effect in this version."),
+                flag(
+                        "discovery-srv",
+                        STRING,
+                        "",
+                        REFUSED_AT_FIRST,
+                        "DNS domain whose SRV records are used to bootstrap the cluster."),
+                flag(
+                        "strict-reconfig-check",
+                        BOOL,
+                        "true",
+                        SERVED,
+                        "Reject membership changes that would cause quorum loss."),
+                flag("enable-v2", BOOL, "true", SERVED, "Serve the v2 API. Has no effect in this version."),
                 flag(
                         "auto-compaction-retention",
                         STRING,
                         "0",
                         SERVED,
-                        "History to keep, 24 (hours), 90m or (revisions) 1000; 0 keeps all."),
+                        "History to keep: hours (24), a duration (90m) or, in revision mode, revisions; 0 keeps all."),
                 flag(
                         "auto-compaction-mode",
                         STRING,
                         "periodic",
                         SERVED,
-                        "What is kept: periodic a time, revision a number."));
+                        "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions."));
     }
 
     private static List<FlagSpec> proxy() {
         return List.of(
-                choice("proxy", "off", REFUSED, "Run the v2 proxy", "off", "readonly", "on"),
-                flag("proxy-failure-wait", UINT, "5000", SERVED, "Milliseconds a failed endpoint is left alone."),
-                flag("proxy-refresh-interval", UINT, "30000", SERVED, "Milliseconds between endpoint refreshes."),
-                flag("proxy-dial-timeout", UINT, "1000", SERVED, "Milliseconds to connect."),
-                flag("proxy-write-timeout", UINT, "5000", SERVED, "Milliseconds to write."),
-                flag("proxy-read-timeout", UINT, "0", SERVED, "Milliseconds to read."));
+                choice("proxy", "off", REFUSED, "Mode of the v2 proxy", "off", "readonly", "on"),
+                flag(
+                        "proxy-failure-wait",
+                        UINT,
+                        "5000",
+                        SERVED,
+                        "Time before a failed endpoint is retried, in milliseconds."),
+                flag(
+                        "proxy-refresh-interval",
+                        UINT,
+                        "30000",
+                        SERVED,
+                        "Interval between endpoint refreshes, in milliseconds."),
+                flag("proxy-dial-timeout", UINT, "1000", SERVED, "Dial timeout, in milliseconds."),
+                flag("proxy-write-timeout", UINT, "5000", SERVED, "Write timeout, in milliseconds."),
+                flag("proxy-read-timeout", UINT, "0", SERVED, "Read timeout, in milliseconds."));
     }
 
     private static List<FlagSpec> security() {
         var flags = new ArrayList<FlagSpec>();
         for (var side : List.of("", "peer-")) {
-            var who = side.isEmpty() ? "clients" : "members";
-            flags.add(flag(side + "ca-file", STRING, "", SERVED, "Old name of the trusted CA for " + who + "."));
-            flags.add(flag(side + "cert-file", STRING, "", SERVED, "TLS certificate towards " + who + "."));
-            flags.add(flag(side + "key-file", STRING, "", SERVED, "TLS key towards " + who + "."));
-            flags.add(flag(side + "client-cert-auth", BOOL, "false", SERVED, "Demand certificates of " + who + "."));
-            flags.add(flag(side + "trusted-ca-file", STRING, "", SERVED, "Trusted CA for " + who + "."));
-            flags.add(flag(side + "auto-tls", BOOL, "false", SERVED, "Make a certificate towards " + who + "."));
+            var who = side.isEmpty() ? "client" : "peer";
+            flags.add(flag(
+                    side + "ca-file",
+                    STRING,
+                    "",
+                    SERVED,
+                    "Use --" + side + "trusted-ca-file and --" + side + "client-cert-auth instead."));
+            flags.add(flag(
+                    side + "cert-file",
+                    STRING,
+                    "",
+                    SERVED,
+                    "Path to the TLS certificate for " + who + " connections."));
+            flags.add(flag(
+                    side + "key-file", STRING, "", SERVED, "Path to the TLS private key for " + who + " connections."));
+            flags.add(flag(
+                    side + "client-cert-auth",
+                    BOOL,
+                    "false",
+                    SERVED,
+                    "Require a certificate from a trusted CA on incoming " + who + " connections."));
+            flags.add(flag(
+                    side + "trusted-ca-file",
+                    STRING,
+                    "",
+                    SERVED,
+                    "Path to the trusted CA certificates for " + who + " connections."));
+            flags.add(flag(
+                    side + "auto-tls",
+                    BOOL,
+                    "false",
+                    SERVED,
+                    "Generate a self-signed certificate for " + who + " connections."));
         }
-        flags.add(flag("client-crl-file", STRING, "", SERVED, "Revoked certificates of clients."));
-        flags.add(flag("peer-crl-file", STRING, "", SERVED, "Revoked certificates of members."));
-        flags.add(flag("peer-cert-allowed-cn", STRING, "", SERVED, "The one name that members may have."));
-        flags.add(flag("experimental-peer-skip-client-san-verification", BOOL, "false", SERVED, "Skip the SAN check."));
-        flags.add(flag("cipher-suites", STRING, "", SERVED, "TLS cipher suites."));
+        flags.add(flag("client-crl-file", STRING, "", SERVED, "Path to the revocation list for client certificates."));
+        flags.add(flag("peer-crl-file", STRING, "", SERVED, "Path to the revocation list for peer certificates."));
+        flags.add(flag("peer-cert-allowed-cn", STRING, "", SERVED, "Common name required in peer certificates."));
+        flags.add(flag(
+                "experimental-peer-skip-client-san-verification",
+                BOOL,
+                "false",
+                SERVED,
+                "Do not verify a peer's address against the SANs in its certificate."));
+        flags.add(flag(
+                "cipher-suites",
+                STRING,
+                "",
+                SERVED,
+                "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults."));
         return List.copyOf(flags);
     }
 
     private static List<FlagSpec> auth() {
         return List.of(
-                flag("auth-token", STRING, "simple", SERVED, "Kind of authentication token."),
-                flag("auth-token-ttl", UINT, "300", SERVED, "Seconds that a simple token lives unused."));
+                flag(
+                        "auth-token",
+                        STRING,
+                        "simple",
+                        SERVED,
+                        "Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256."),
+                flag(
+                        "auth-token-ttl",
+                        UINT,
+                        "300",
+                        SERVED,
+                        "Time after which an unused simple token expires, in seconds."));
     }
 
     private static List<FlagSpec> logging() {
         return List.of(
-                flag("debug", BOOL, "false", SERVED, "Log more, and serve profiles under /debug/pprof/."),
-                flag("log-package-levels", STRING, "", SERVED, "Level by package: etcdserver=WARNING,etcdmain=DEBUG."),
-                flag("log-output", STRING, "default", SERVED, "default, stdout or stderr."));
+                flag(
+                        "debug",
+                        BOOL,
+                        "false",
+                        SERVED,
+                        "Enable debug logging, and profiling under /debug/pprof/ on the client URLs."),
+                flag(
+                        "log-package-levels",
+                        STRING,
+                        "",
+                        SERVED,
+                        "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG."),
+                flag(
+                        "log-output",
+                        STRING,
+                        "default",
+                        SERVED,
+                        "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr)."));
     }
 
     private static List<FlagSpec> unsafe() {
-        return List.of(flag("force-new-cluster", BOOL, "false", SERVED, "Restart as a cluster of one."));
+        return List.of(flag(
+                "force-new-cluster",
+                BOOL,
+                "false",
+                SERVED,
+                "Remove all other members and restart as a cluster of one."));
     }
 
     private static List<FlagSpec> profiling() {
         return List.of(
-                flag("enable-pprof", BOOL, "false", SERVED, "Serve profiles under /debug/pprof/ of the client URLs."),
-                flag("metrics", STRING, "basic", SERVED, "basic, or extensive with durations of RPCs."),
+                flag("enable-pprof", BOOL, "false", SERVED, "Enable profiling under /debug/pprof/ on the client URLs."),
+                flag(
+                        "metrics",
+                        STRING,
+                        "basic",
+                        SERVED,
+                        "Level of detail of the metrics: 'basic', or 'extensive' to add RPC latency histograms."),
                 flag(
                         "listen-metrics-urls",
                         STRING,
                         "",
                         SERVED,
-                        "Further addresses for /metrics, /health, /livez and /readyz."));
+                        "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz."));
     }
 
     private static List<FlagSpec> experimental() {
         return List.of(
-                flag("experimental-initial-corrupt-check", BOOL, "false", SERVED, "Compare with others at the start."),
+                flag(
+                        "experimental-initial-corrupt-check",
+                        BOOL,
+                        "false",
+                        SERVED,
+                        "Compare this member's KV hash with its peers' before serving clients."),
                 flag(
                         "experimental-corrupt-check-time",
                         DURATION,
                         "0s",
                         SERVED,
-                        "Compare with others so often; 0s never."),
+                        "Interval between the leader's corruption checks; 0s disables them."),
                 flag(
                         "feature-gates",
                         STRING,
                         "",
                         SERVED,
-                        "InitialCorruptCheck=true compares at the start, too (of etcd 3.6)."),
+                        "Feature gates. Only InitialCorruptCheck=true or false is supported (from etcd 3.6)."),
                 flag(
                         "watch-progress-notify-interval",
                         DURATION,
                         "10m0s",
                         SERVED,
-                        "Tell quiet watches so often how far they are (of etcd 3.6)."),
+                        "Interval between progress notifications to idle watches (from etcd 3.6)."),
                 flag(
                         "experimental-watch-progress-notify-interval",
                         DURATION,
                         "10m0s",
                         SERVED,
-                        "The same by its older name (of etcd 3.4)."),
-                flag("experimental-enable-v2v3", STRING, "", REFUSED, "Serve v2 on the v3 store."));
+                        "Older name of --watch-progress-notify-interval (from etcd 3.4)."),
+                flag(
+                        "experimental-enable-v2v3",
+                        STRING,
+                        "",
+                        REFUSED,
+                        "Key prefix under which the v2 API is served from the v3 store."));
     }
 
     private static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {

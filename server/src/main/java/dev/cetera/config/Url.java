@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// One address of a listen or advertise flag: `http://127.0.0.1:2379`. Immutable.
+/// A listen or advertise URL, such as `http://127.0.0.1:2379`. URLs are ordered by their text. Immutable.
 ///
-/// @param host name or IP literal (without brackets); may be empty
-/// @param port as written
+/// @param scheme `http`, `https`, `unix` or `unixs`
+/// @param host   a host name or an IP literal without brackets; may be empty
+/// @param port   the port as it was written
 public record Url(String scheme, String host, String port) implements Comparable<Url> {
     private static final Pattern FORM = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*)://([^/?#]*)(.*)");
     private static final Pattern OPAQUE = Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*:.*");
     private static final Pattern HOST_PORT = Pattern.compile("(?:\\[([^\\[\\]]*)]|([^:\\[\\]]*)):([^:\\[\\]]*)");
 
-    /// A comma-separated list, sorted as etcd keeps it.
+    /// Parses a comma-separated list and sorts it, as etcd does.
     static List<Url> list(String text) throws BadLiteral {
         var urls = new ArrayList<Url>();
         for (var one : text.split(",", -1)) {
@@ -55,7 +56,7 @@ public record Url(String scheme, String host, String port) implements Comparable
         return new BadLiteral("URL scheme must be http, https, unix, or unixs: " + text);
     }
 
-    /// `host:port`, an IPv6 literal in brackets.
+    /// Returns `host:port`, with an IPv6 literal in brackets.
     public String address() {
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
@@ -65,7 +66,7 @@ public record Url(String scheme, String host, String port) implements Comparable
         return scheme.startsWith("unix");
     }
 
-    /// Whether connections are by TLS.
+    /// Whether connections use TLS.
     public boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
     }

@@ -1,6 +1,5 @@
 package dev.cetera.config;
 
-import dev.cetera.config.ConfigFile.BadFile;
 import dev.cetera.config.FlagValues.BadLiteral;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -21,8 +20,8 @@ import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
-/// A YAML text as a tree of values. Plain words mean what they mean to etcd, which reads YAML 1.1: `yes` and
-/// `off` are booleans, `0x10` and `010` numbers, and `1e3` without a sign is a word. JSON is YAML.
+/// Parses YAML, and thus JSON, into a tree of values. Plain scalars follow YAML 1.1, as in etcd: `yes` and `off` are
+/// booleans, `0x10` and `010` are numbers, and `1e3`, whose exponent has no sign, is a string. Stateless.
 final class YamlDocument {
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
     private static final Set<String> TRUE =
@@ -33,13 +32,22 @@ final class YamlDocument {
     private static final Pattern LIKE_NUMBER = Pattern.compile("[-+]?[0-9][0-9a-fA-FxXoObB_]*");
     /// Go writes larger ones with an exponent.
     private static final BigDecimal LARGEST = new BigDecimal(BigInteger.TEN.pow(21));
-    /// Deeper ones are somebody's game.
+    /// Bounds the recursion on hostile input.
     private static final int MAX_DEPTH = 20;
 
     private static final LoadSettings SETTINGS =
             LoadSettings.builder().setAllowDuplicateKeys(true).build();
 
     private YamlDocument() {}
+
+    /// The file is malformed or has a value of the wrong type. The message is Go's.
+    static final class BadFile extends Exception {
+        private static final long serialVersionUID = 1;
+
+        BadFile(String message) {
+            super(message);
+        }
+    }
 
     /// One value of the tree.
     sealed interface Value {

@@ -1,9 +1,11 @@
-/// From a command line and an environment to a checked [Config].
+/// Builds a validated [Config] from arguments, environment variables or a configuration file.
 ///
-/// [Flags] reads arguments as Go's flag package does, with its exact error texts, against the table in
-/// [ServerFlags]; [CommandLine] adds the environment and etcd's checks, and says in one [CommandLine.Outcome]
-/// what the program is to do; or [ConfigFile] reads all of it from a file. What this version cannot serve is
-/// refused by name; only what has a meaning together with that is taken without effect.
+/// [ServerFlags] is the flag table. [Flags] parses arguments as Go's `flag` package does, with its error texts.
+/// [FlagReader] adds the environment or a [ConfigFile] and runs etcd's checks. [CommandLine] turns the result into the
+/// [CommandLine.Outcome] that the program acts on.
+///
+/// A flag that requests an unsupported feature is rejected by name. Flags that only tune such a feature are accepted
+/// and have no effect.
 @NullMarked
 package dev.cetera.config;
 

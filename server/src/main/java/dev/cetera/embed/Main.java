@@ -1,12 +1,12 @@
 package dev.cetera.embed;
 
 import dev.cetera.config.CommandLine;
-import dev.cetera.config.CommandLine.Moment;
-import dev.cetera.config.CommandLine.Note;
 import dev.cetera.config.CommandLine.Outcome;
-import dev.cetera.config.CommandLine.Weight;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.Verbosity;
+import dev.cetera.config.Note;
+import dev.cetera.config.Note.Moment;
+import dev.cetera.config.Note.Weight;
 import dev.cetera.config.Release;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;

@@ -3,12 +3,11 @@ package dev.cetera.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.cetera.config.CommandLine.Note;
 import dev.cetera.config.CommandLine.Outcome;
-import dev.cetera.config.CommandLine.Weight;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Output;
 import dev.cetera.config.Config.Verbosity;
+import dev.cetera.config.Note.Weight;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,7 +153,7 @@ final class CommandLineTest {
                     .isInstanceOfSatisfying(
                             Outcome.Fatal.class,
                             fatal -> assertThat(fatal.message())
-                                    .isEqualTo("the command \"" + command + "\" is not served by this version"));
+                                    .isEqualTo("the command \"" + command + "\" is not supported by this version"));
         }
     }
 
@@ -167,14 +166,14 @@ final class CommandLineTest {
                 "--auto-compaction-retention=-1 | error parsing CompactionRetention: time: missing unit in duration \"-1\"",
                 "--auto-compaction-retention=5x | error parsing CompactionRetention: time: unknown unit \"x\" in "
                         + "duration \"5x\"",
-                "--discovery=http://x | --discovery=http://x is not served by this version, leave it at its default \"\"",
-                "--proxy=on | --proxy=on is not served by this version, leave it at its default \"off\"",
+                "--discovery=http://x | --discovery=http://x is not supported by this version, leave it at its default \"\"",
+                "--proxy=on | --proxy=on is not supported by this version, leave it at its default \"off\"",
                 "--experimental-corrupt-check-time=-1s | --experimental-corrupt-check-time=-1s is negative, expected "
                         + "0s (never) or more",
-                "--feature-gates=LeaseCheckpoint=true | --feature-gates=LeaseCheckpoint=true is not served by this "
+                "--feature-gates=LeaseCheckpoint=true | --feature-gates=LeaseCheckpoint=true is not supported by this "
                         + "version, expected InitialCorruptCheck=true or false",
-                "gateway | the command \"gateway\" is not served by this version",
-                "grpc-proxy | the command \"grpc-proxy\" is not served by this version",
+                "gateway | the command \"gateway\" is not supported by this version",
+                "grpc-proxy | the command \"grpc-proxy\" is not supported by this version",
                 "--auto-compaction-retention=-5m | --auto-compaction-retention=-5m is negative, expected 0 (keep all) or "
                         + "more",
                 "--listen-metrics-urls=foo | unexpected error setting up listen-metrics-urls: URL scheme must be http, "
@@ -390,6 +389,6 @@ final class CommandLineTest {
                         new Note(
                                 Weight.WARNING,
                                 "pkg/flags",
-                                "ETCD_CONFIG_FILE does not make the file be read, use the flag --config-file"));
+                                "ETCD_CONFIG_FILE is ignored, use --config-file to load a configuration file"));
     }
 }

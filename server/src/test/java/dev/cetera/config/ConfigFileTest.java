@@ -2,9 +2,8 @@ package dev.cetera.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.config.CommandLine.Note;
 import dev.cetera.config.CommandLine.Outcome;
-import dev.cetera.config.CommandLine.Weight;
+import dev.cetera.config.Note.Weight;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

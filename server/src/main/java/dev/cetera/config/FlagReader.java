@@ -1,0 +1,392 @@
+package dev.cetera.config;
+
+import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.config.Note.Moment;
+import dev.cetera.config.Note.Weight;
+import dev.cetera.golang.GoStrconv;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Reads flags from the arguments and from either the environment or a configuration file, and validates them.
+///
+/// Arguments override variables, and variables override defaults. A configuration file replaces both arguments and
+/// variables. The checks run in etcd's order, so that the first error is the same. Confined to one thread.
+final class FlagReader {
+    private static final int EXIT_FATAL = 1;
+    private static final int EXIT_PANIC = 2;
+    /// etcd's subcommands.
+    private static final List<String> COMMANDS = List.of("gateway", "grpc-proxy");
+    private static final String NEW = "new";
+    static final String EXISTING = "existing";
+    private static final String PERIODIC = "periodic";
+    private static final String REVISION = "revision";
+    private static final long MAX_ELECTION_MILLIS = 50_000;
+    /// The longest duration that fits in nanoseconds: 292 years.
+    private static final long MAX_HOURS = TimeUnit.NANOSECONDS.toHours(Long.MAX_VALUE);
+    /// Well below protobuf's limit of 2 GiB, leaving space for the messages that wrap a request.
+    private static final long MAX_REQUEST_BYTES = 1_000_000_000;
+    /// The one feature gate of etcd 3.6 that is supported.
+    static final String INITIAL_CHECK = "InitialCorruptCheck";
+
+    /// A failed validation, which etcd reports as `error verifying flags`.
+    static final class ConflictException extends Exception {
+        private static final long serialVersionUID = 1;
+        final @Nullable String hint;
+
+        ConflictException(String message, @Nullable String hint) {
+            super(message);
+            this.hint = hint;
+        }
+    }
+
+    /// Any other error that prevents a start, with its log source and exit code.
+    static final class FatalConfigException extends Exception {
+        private static final long serialVersionUID = 1;
+        final String source;
+        final int code;
+
+        FatalConfigException(String message) {
+            this("etcdmain", message, EXIT_FATAL);
+        }
+
+        FatalConfigException(String source, String message, int code) {
+            super(message);
+            this.source = source;
+            this.code = code;
+        }
+    }
+
+    private Flags flags = new Flags(ServerFlags.all());
+    private final List<Note> notes = new ArrayList<>();
+    private boolean fromFile;
+
+    /// `--version` was among the arguments.
+    static final class VersionRequested extends Exception {
+        private static final long serialVersionUID = 1;
+    }
+
+    /// Returns the validated flags, with the defaults that depend on other flags filled in.
+    Flags read(List<String> args, Map<String, String> environment)
+            throws Flags.BadFlag, Flags.HelpRequested, VersionRequested, ConflictException, FatalConfigException {
+        flags.parse(args);
+        if (!flags.rest().isEmpty()) {
+            var first = flags.rest().getFirst();
+            if (COMMANDS.contains(first)) {
+                throw new FatalConfigException(
+                        "the command " + GoStrconv.quote(first) + " is not supported by this version");
+            }
+            throw contradiction("'" + first + "' is not a valid flag");
+        }
+        if (flags.bool("version")) {
+            throw new VersionRequested();
+        }
+        if (flags.text("config-file").isEmpty()) {
+            readEnvironment(environment);
+        } else {
+            readFile(flags.text("config-file"));
+        }
+        checkEtcdRules();
+        rejectUnsupported();
+
+        if (flags.text("data-dir").isEmpty()) {
+            var dataDir = dataDir();
+            var text = "no data-dir provided, using default data-dir ./" + dataDir;
+            notes.add(new Note(Weight.WARNING, "etcdmain", text, Moment.STARTING));
+            flags.put("data-dir", dataDir);
+        }
+        checkLogOutput(flags.text("log-output"));
+        var _ = retention(flags);
+        DefaultHost.fillIn(flags, notes);
+        return flags;
+    }
+
+    /// The lines to log, also after [#read] has failed.
+    List<Note> notes() {
+        return List.copyOf(notes);
+    }
+
+    private static String message(Exception thrown) {
+        return String.valueOf(thrown.getMessage());
+    }
+
+    // ---- configuration file ----
+
+    /// Discards all other arguments.
+    private void readFile(String path) throws ConflictException, FatalConfigException {
+        notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
+        flags = new Flags(ServerFlags.all());
+        // A file has to name the mode; only flags have one by default.
+        flags.put("auto-compaction-mode", "");
+        try {
+            var text = Files.readString(Path.of(path));
+            for (var strange : ConfigFile.read(text, flags)) {
+                notes.add(new Note(
+                        Weight.WARNING,
+                        "etcdmain",
+                        "unknown key " + GoStrconv.quote(strange) + " in " + path + ", ignoring it"));
+            }
+        } catch (NoSuchFileException _) {
+            throw contradiction("open " + path + ": no such file or directory");
+        } catch (AccessDeniedException _) {
+            throw contradiction("open " + path + ": permission denied");
+        } catch (CharacterCodingException _) {
+            throw contradiction("error converting YAML to JSON: yaml: " + path + " is not in UTF-8");
+        } catch (InvalidPathException _) {
+            throw contradiction("open " + path + ": invalid argument");
+        } catch (IOException bad) {
+            boolean directory = Files.isDirectory(Path.of(path));
+            throw contradiction("read " + path + ": " + (directory ? "is a directory" : message(bad)));
+        } catch (YamlDocument.BadFile bad) {
+            throw contradiction(message(bad));
+        } catch (ConfigFile.BadValue bad) {
+            throw new FatalConfigException(bad.source, message(bad), bad.panics ? EXIT_PANIC : EXIT_FATAL);
+        }
+        fromFile = true;
+    }
+
+    // ---- environment ----
+
+    private void readEnvironment(Map<String, String> environment) throws FatalConfigException {
+        var used = new HashSet<String>();
+        var shadowed = new HashSet<String>();
+        for (var spec : flags.known()) {
+            var variable = spec.variable();
+            if (flags.isSet(spec.name())) {
+                shadowed.add(variable);
+                continue;
+            }
+            var value = environment.getOrDefault(variable, "");
+            if (value.isEmpty()) {
+                continue;
+            }
+            used.add(variable);
+            try {
+                flags.set(spec.name(), value);
+            } catch (BadLiteral bad) {
+                throw new FatalConfigException(
+                        "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(bad));
+            }
+            note(Weight.INFO, "recognized and used environment variable " + variable + "=" + value);
+            if (spec.name().equals("config-file")) {
+                note(Weight.WARNING, variable + " is ignored, use --config-file to load a configuration file");
+            }
+        }
+        new TreeMap<>(environment).forEach((variable, value) -> {
+            if (used.contains(variable)) {
+                return;
+            }
+            if (shadowed.contains(variable)) {
+                note(
+                        Weight.WARNING,
+                        "recognized environment variable " + variable + ", but unused: shadowed by corresponding flag");
+            } else if (variable.startsWith(FlagSpec.VARIABLE_PREFIX)) {
+                note(Weight.WARNING, "unrecognized environment variable " + variable + "=" + value);
+            }
+        });
+        try {
+            var _ = flags.text("listen-metrics-urls").isEmpty()
+                    ? List.of()
+                    : Url.list(flags.text("listen-metrics-urls"));
+        } catch (BadLiteral bad) {
+            throw new FatalConfigException("unexpected error setting up listen-metrics-urls: " + message(bad));
+        }
+        for (var spec : flags.known()) {
+            if (spec.kind() == FlagSpec.Kind.RETIRED && flags.isSet(spec.name())) {
+                note(Weight.WARNING, "flag \"-" + spec.name() + "\" is no longer supported - ignoring.");
+            }
+        }
+    }
+
+    private void note(Weight weight, String text) {
+        notes.add(new Note(weight, "pkg/flags", text));
+    }
+
+    // ---- checks, in etcd's order ----
+
+    private void checkEtcdRules() throws ConflictException, FatalConfigException {
+        for (var name : List.of("listen-peer-urls", "listen-client-urls", "listen-metrics-urls")) {
+            for (var url : flags.urls(name)) {
+                if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
+                    throw contradiction("expected IP in URL for binding (" + url + ")");
+                }
+            }
+        }
+        for (var name : List.of("initial-advertise-peer-urls", "advertise-client-urls")) {
+            for (var url : flags.urls(name)) {
+                if (url.host().isEmpty() && !url.isSocketFile()) {
+                    var shown = name.replace("initial-", ""); // in etcd's words
+                    var text = shown + " \"" + Url.join(flags.urls(name)) + "\" is deprecated (unexpected empty host ("
+                            + url + "))";
+                    notes.add(new Note(Weight.WARNING, "embed", text));
+                }
+            }
+        }
+        boolean discovery = !flags.text("discovery").isEmpty();
+        boolean srv = !flags.text("discovery-srv").isEmpty();
+        var state = flags.text("initial-cluster-state");
+        if (!List.of(NEW, EXISTING).contains(state)) {
+            throw contradiction("unexpected clusterState " + GoStrconv.quote(state));
+        }
+        boolean given =
+                flags.isSet("initial-cluster") && !flags.text("initial-cluster").isEmpty();
+        if ((discovery && srv) || ((discovery || srv) && given)) {
+            throw contradiction("multiple discovery or bootstrap flags are set. "
+                    + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
+        }
+        checkTiming(flags.number("heartbeat-interval"), flags.number("election-timeout"));
+        if (!fromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
+            throw new ConflictException(
+                    "--advertise-client-urls is required when --listen-client-urls is set explicitly",
+                    "When listening on specific address(es), this etcd process must advertise accessible url(s) "
+                            + "to each connected client.");
+        }
+        checkMode();
+    }
+
+    private static void checkTiming(long heartbeat, long election) throws ConflictException {
+        if (heartbeat == 0) {
+            throw contradiction("--heartbeat-interval must be >0 (set to 0ms)");
+        }
+        if (election == 0) {
+            throw contradiction("--election-timeout must be >0 (set to 0ms)");
+        }
+        if (Long.compareUnsigned(heartbeat, MAX_ELECTION_MILLIS) > 0
+                || Long.compareUnsigned(5 * heartbeat, election) > 0) {
+            throw contradiction("--election-timeout[" + Long.toUnsignedString(election)
+                    + "ms] should be at least as 5 times as --heartbeat-interval[" + Long.toUnsignedString(heartbeat)
+                    + "ms]");
+        }
+        if (Long.compareUnsigned(election, MAX_ELECTION_MILLIS) > 0) {
+            throw contradiction("--election-timeout[" + Long.toUnsignedString(election)
+                    + "ms] is too long, and should be set less than 50000ms");
+        }
+    }
+
+    private static void checkLogOutput(String text) throws FatalConfigException {
+        if (!List.of("default", "stdout", "stderr").contains(text)) {
+            throw new FatalConfigException(
+                    "embed",
+                    "unknown log-output " + GoStrconv.quote(text)
+                            + " (only supports \"default\", \"stdout\", \"stderr\")",
+                    EXIT_PANIC);
+        }
+    }
+
+    private void checkMode() throws ConflictException {
+        var mode = flags.text("auto-compaction-mode");
+        if (!List.of("", PERIODIC, REVISION).contains(mode)) {
+            throw contradiction("unknown auto-compaction-mode " + GoStrconv.quote(mode));
+        }
+    }
+
+    /// A plain number counts hours or revisions. Anything else is a duration, whose nanoseconds count revisions in
+    /// revision mode. Only a configuration file can leave the mode empty, and then a plain number is ignored.
+    static Retention retention(Flags flags) throws FatalConfigException {
+        var mode = flags.text("auto-compaction-mode");
+        var text = flags.text("auto-compaction-retention");
+        var number = FlagValues.decimal(text);
+        long value;
+        if (text.isEmpty() || (number.isPresent() && number.getAsLong() >= 0)) {
+            value = text.isEmpty() || mode.isEmpty() ? 0 : number.orElse(0);
+            if (mode.equals(PERIODIC)) {
+                if (value > MAX_HOURS) {
+                    throw new FatalConfigException("--auto-compaction-retention=" + text
+                            + " is too long, expected at most " + MAX_HOURS + " hours");
+                }
+                value = TimeUnit.HOURS.toNanos(value);
+            }
+        } else {
+            try {
+                value = FlagValues.durationNanos(text);
+            } catch (BadLiteral bad) {
+                throw new FatalConfigException("error parsing CompactionRetention: " + message(bad));
+            }
+        }
+        if (value < 0) {
+            throw new FatalConfigException(
+                    "--auto-compaction-retention=" + text + " is negative, expected 0 (keep all) or more");
+        }
+        if (value == 0) {
+            return Retention.ALL;
+        }
+        return switch (mode) {
+            case PERIODIC -> new Retention.Period(value);
+            case REVISION -> new Retention.Revisions(value);
+            default -> throw new FatalConfigException("unsupported compaction mode " + mode);
+        };
+    }
+
+    private void rejectUnsupported() throws FatalConfigException {
+        for (var spec : flags.known()) {
+            if (flags.isChanged(spec.name()) && isRefused(spec.serving())) {
+                throw new FatalConfigException("--" + spec.name() + "=" + flags.text(spec.name())
+                        + " is not supported by this version, leave it at its default "
+                        + GoStrconv.quote(spec.fallback()));
+            }
+        }
+        if (flags.durationNanos("experimental-corrupt-check-time") < 0) {
+            throw new FatalConfigException("--experimental-corrupt-check-time="
+                    + flags.text("experimental-corrupt-check-time") + " is negative, expected 0s (never) or more");
+        }
+        for (var gate : FlagValues.set(flags.text("feature-gates"))) {
+            if (!List.of(INITIAL_CHECK + "=true", INITIAL_CHECK + "=false").contains(gate)) {
+                throw new FatalConfigException("--feature-gates=" + gate
+                        + " is not supported by this version, expected " + INITIAL_CHECK + "=true or false");
+            }
+        }
+        limited("max-txn-ops", Integer.MAX_VALUE);
+        limited("max-request-bytes", MAX_REQUEST_BYTES);
+    }
+
+    private boolean isRefused(FlagSpec.Support support) {
+        return switch (support) {
+            case SERVED, SETTING -> false;
+            case REFUSED -> true;
+            case REFUSED_AT_FIRST -> isNew();
+        };
+    }
+
+    /// Whether the member has no WAL yet.
+    private boolean isNew() {
+        var walDir = flags.text("wal-dir");
+        var files = new File(walDir.isEmpty() ? dataDir() + "/member/wal" : walDir).list();
+        return files == null || files.length == 0;
+    }
+
+    private String dataDir() {
+        var given = flags.text("data-dir");
+        return given.isEmpty() ? flags.text("name") + ".etcd" : given;
+    }
+
+    private void limited(String name, long most) throws FatalConfigException {
+        if (Long.compareUnsigned(flags.number(name), most) > 0) {
+            throw new FatalConfigException(
+                    "--" + name + "=" + flags.text(name) + " is too large, expected at most " + most);
+        }
+    }
+
+    private static ConflictException contradiction(String message) {
+        return new ConflictException(message, null);
+    }
+
+    private static boolean isAddressLiteral(String host) {
+        try {
+            return !host.isEmpty() && java.net.InetAddress.ofLiteral(host) != null;
+        } catch (IllegalArgumentException name) {
+            return false;
+        }
+    }
+}
