@@ -1,0 +1,93 @@
+package dev.cetera.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/// Generates `docs/flags.md` from the flag table and checks that the committed page is current.
+final class FlagReferenceTest {
+    private static final Path PAGE = Path.of("../docs/flags.md");
+    private static final String REGENERATE =
+            "mvn -pl server -am package -Dtest=FlagReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dregenerate";
+
+    @Test
+    void thePageIsCurrent() throws IOException {
+        if (Boolean.getBoolean("regenerate")) {
+            Files.writeString(PAGE, page());
+        }
+        assertThat(Files.readString(PAGE)).as("regenerate with: %s", REGENERATE).isEqualTo(page());
+    }
+
+    private static String page() {
+        var out = new StringBuilder("""
+                # Flags
+
+                The flags of `bin/cetera`. [Configuration](configuration.md) covers their syntax and precedence, and the
+                configuration file. Durations use Go's syntax, such as `500ms` or `1h30m`.
+                """);
+        var hidden = ServerFlags.GROUPS.getOrDefault("", List.of());
+        out.append("\n## General\n");
+        table(
+                out,
+                hidden.stream()
+                        .filter(flag -> flag.kind() != FlagSpec.Kind.RETIRED)
+                        .toList(),
+                false);
+        ServerFlags.GROUPS.forEach((title, flags) -> {
+            if (!title.isEmpty()) {
+                out.append("\n## " + title.substring(0, 1).toUpperCase(Locale.ROOT) + title.substring(1) + "\n");
+                if (ServerFlags.REMARKS.containsKey(title)) {
+                    out.append('\n').append(ServerFlags.REMARKS.get(title));
+                }
+                table(out, flags, true);
+            }
+        });
+        out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");
+        hidden.stream()
+                .filter(flag -> flag.kind() == FlagSpec.Kind.RETIRED)
+                .forEach(flag -> out.append("- `--" + flag.name() + "`\n"));
+        return out + """
+
+                ## Regenerating this page
+
+                This page is generated from [the flag table](../server/src/main/java/dev/cetera/config/ServerFlags.java).
+                After changing the table, run:
+
+                ```sh
+                %s
+                ```
+                """.formatted(REGENERATE);
+    }
+
+    private static void table(StringBuilder out, List<FlagSpec> flags, boolean variables) {
+        out.append("\n| Flag | Variable | Default | Description |\n|---|---|---|---|\n");
+        for (var flag : flags) {
+            var cells = List.of(
+                    code("--" + flag.name()),
+                    variables ? code(flag.variable()) : "",
+                    code(ServerFlags.shownDefault(flag)),
+                    description(flag));
+            out.append("| ").append(String.join(" | ", cells)).append(" |\n");
+        }
+    }
+
+    private static String description(FlagSpec flag) {
+        var text = flag.help().replaceAll("--[a-z0-9-]+|\\*", "`$0`").replace("|", "\\|");
+        if (!flag.choices().isEmpty()) {
+            text += flag.choices().stream().map(FlagReferenceTest::code).collect(Collectors.joining(", ", ": ", "."));
+        }
+        return (ServerFlags.isDeprecated(flag) ? "**Deprecated.** " : "")
+                + text
+                + (flag.isSupported() ? "" : " **Not supported by this version.**");
+    }
+
+    private static String code(String text) {
+        return text.isEmpty() ? "" : "`" + text + "`";
+    }
+}
