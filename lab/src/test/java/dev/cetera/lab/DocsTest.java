@@ -1,0 +1,128 @@
+package dev.cetera.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.StringWriter;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Compiles the Java examples in the documentation and resolves its relative links.
+final class DocsTest {
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    private static final Pattern FENCE = Pattern.compile("(?ms)^ *```(\\w*)[^\\n]*\\n(.*?)^ *```");
+    private static final Pattern PUBLIC_CLASS = Pattern.compile("(?m)^ *public (?:final )?class (\\w+)");
+    private static final Pattern SERVER_API = Pattern.compile("dev\\.cetera\\.(?!client\\.|api\\.)");
+    private static final Pattern LINK = Pattern.compile("(?m)(?:]\\(|^\\[[^]\\n]+]: +|\\b(?:src|href)=\")([^\\s)\"]+)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+)$");
+
+    @Test
+    void javaExamplesCompile(@TempDir Path directory) throws IOException {
+        var compiler = ToolProvider.getSystemJavaCompiler();
+        var problems = new ArrayList<String>();
+        int examples = 0;
+        try (var files = compiler.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8)) {
+            for (var page : pages()) {
+                var block = FENCE.matcher(Files.readString(page));
+                while (block.find()) {
+                    if (!block.group(1).equals("java")) {
+                        continue;
+                    }
+                    var source = block.group(2);
+                    var name = PUBLIC_CLASS.matcher(source);
+                    if (!name.find()) {
+                        problems.add(ROOT.relativize(page) + ": no public class in\n" + source);
+                        continue;
+                    }
+                    var out = Files.createDirectory(directory.resolve("example" + examples++));
+                    var file = Files.writeString(out.resolve(name.group(1) + ".java"), source);
+                    var release = SERVER_API.matcher(source).find() ? "25" : "17";
+                    var classPath = System.getProperty("java.class.path");
+                    var options = List.of("--release", release, "-proc:none", "-cp", classPath, "-d", out.toString());
+                    var log = new StringWriter();
+                    if (!compiler.getTask(log, files, null, options, null, files.getJavaFileObjects(file))
+                            .call()) {
+                        problems.add(ROOT.relativize(page) + ": " + log);
+                    }
+                }
+            }
+        }
+        assertThat(problems).isEmpty();
+        assertThat(examples).isPositive();
+    }
+
+    @Test
+    void relativeLinksAndAnchorsResolve() throws IOException {
+        var broken = new ArrayList<String>();
+        int links = 0;
+        for (var page : pages()) {
+            var link = LINK.matcher(prose(page).replaceAll("`[^`\\n]*`", "code"));
+            while (link.find()) {
+                if (!link.group(1).matches("[a-z]+:.*")) {
+                    links++;
+                    if (!resolves(page, URI.create(link.group(1)))) {
+                        broken.add(ROOT.relativize(page) + ": " + link.group(1));
+                    }
+                }
+            }
+        }
+        assertThat(broken).isEmpty();
+        assertThat(links).isPositive();
+    }
+
+    private static boolean resolves(Path page, URI link) throws IOException {
+        var target = link.getPath().isEmpty() ? page : page.resolveSibling(link.getPath());
+        return Files.exists(target)
+                && (link.getFragment() == null
+                        || !target.toString().endsWith(".md")
+                        || anchors(target).contains(link.getFragment()));
+    }
+
+    /// The anchors that GitHub derives from the headings. Repeated headings are numbered from the second on.
+    private static Set<String> anchors(Path page) throws IOException {
+        var anchors = new HashSet<String>();
+        var heading = HEADING.matcher(prose(page));
+        while (heading.find()) {
+            var slug = heading.group(1)
+                    .strip()
+                    .replaceAll("]\\([^)]*\\)", "")
+                    .toLowerCase(Locale.ROOT)
+                    .replaceAll("[^\\p{L}\\p{N}_ -]", "")
+                    .replace(' ', '-');
+            var anchor = slug;
+            for (int i = 1; !anchors.add(anchor); i++) {
+                anchor = slug + "-" + i;
+            }
+        }
+        return anchors;
+    }
+
+    private static String prose(Path page) throws IOException {
+        return FENCE.matcher(Files.readString(page)).replaceAll("");
+    }
+
+    /// The Markdown files in the repository's root and under `docs`.
+    private static List<Path> pages() throws IOException {
+        var pages = new ArrayList<Path>();
+        try (var root = Files.list(ROOT);
+                var docs = Files.walk(ROOT.resolve("docs"))) {
+            root.forEach(pages::add);
+            docs.forEach(pages::add);
+        }
+        return pages.stream()
+                .filter(file -> file.toString().endsWith(".md"))
+                .sorted()
+                .toList();
+    }
+}
