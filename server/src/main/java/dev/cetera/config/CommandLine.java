@@ -1,5 +1,6 @@
 package dev.cetera.config;
 
+import dev.cetera.version.Version;
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
 import java.util.List;
@@ -59,7 +60,7 @@ public final class CommandLine {
     }
 
     private static String version() {
-        return "etcd Version: " + Release.CURRENT.version()
+        return "etcd Version: " + Version.CURRENT.text()
                 + "\nGit SHA: Not provided\n" + "Go Version: java"
                 + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n";
     }

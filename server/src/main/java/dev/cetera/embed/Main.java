@@ -1,5 +1,6 @@
 package dev.cetera.embed;
 
+import dev.cetera.version.Version;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
@@ -7,7 +8,6 @@ import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Note;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
-import dev.cetera.config.Release;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
@@ -174,7 +174,7 @@ public final class Main {
 
     private static void greet() {
         int processors = Runtime.getRuntime().availableProcessors();
-        LOG.info("etcd Version: " + Release.CURRENT.version());
+        LOG.info("etcd Version: " + Version.CURRENT.text());
         LOG.info("Git SHA: Not provided");
         LOG.info("Go Version: java" + Runtime.version());
         LOG.info("Go OS/Arch: " + CommandLine.platform());

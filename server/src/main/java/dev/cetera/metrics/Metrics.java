@@ -1,6 +1,6 @@
 package dev.cetera.metrics;
 
-import dev.cetera.config.Release;
+import dev.cetera.version.Version;
 import java.util.function.Supplier;
 
 /// Declares all of a member's metric families under etcd's names. Callers fetch their group's field once and keep it.
@@ -89,7 +89,7 @@ public final class Metrics {
                             "etcd_server_version",
                             "The release this member runs, as a label.",
                             "server_version",
-                            Release.CURRENT.version())
+                            Version.CURRENT.text())
                     .set(1);
             registry.gauge(
                             "etcd_server_go_version",

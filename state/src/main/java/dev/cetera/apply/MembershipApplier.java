@@ -2,7 +2,6 @@ package dev.cetera.apply;
 
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.cluster.BucketWrite;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipChange;
 import dev.cetera.raft.ConfChange;
@@ -14,6 +13,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +22,11 @@ final class MembershipApplier {
     private final Members members;
     private final V2Store legacy;
     private final Backend backend;
-    private final ClusterVersion release;
+    private final Version release;
 
     /// @param members loaded from `legacy`
     /// @param release of this program: a cluster that goes beyond it is refused
-    MembershipApplier(Members members, V2Store legacy, Backend backend, ClusterVersion release) {
+    MembershipApplier(Members members, V2Store legacy, Backend backend, Version release) {
         this.members = members;
         this.legacy = legacy;
         this.backend = backend;

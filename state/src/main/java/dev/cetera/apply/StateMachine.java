@@ -21,7 +21,6 @@ import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Authorization;
 import dev.cetera.auth.CredentialProviders;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.lease.GrantResult;
@@ -41,6 +40,9 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Replacement;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.stream.Collectors;
@@ -57,8 +59,6 @@ public final class StateMachine {
     public record Opened(StateMachine machine, @Nullable Compaction unfinished) {}
 
     private static final double ANSWERS_HEAP_SHARE = 0.375;
-
-    private static final ClusterVersion RELEASE_3_2 = new ClusterVersion(3, 2, 0);
 
     /// Of a range that is one key.
     private static final byte[] NO_END = {};
@@ -77,7 +77,7 @@ public final class StateMachine {
     private final TxnApplier txnApplier;
     private final AuthApplier authApplier;
     private final MembershipApplier membershipApplier;
-    private final ClusterVersion release;
+    private final Version release;
     private final ChangeListener watchers;
 
     /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
@@ -94,7 +94,7 @@ public final class StateMachine {
             Members members,
             Quota quota,
             ResponseMemoryBudget budget,
-            ClusterVersion release,
+            Version release,
             ChangeListener watchers) {
         this.backend = backend;
         this.store = store;
@@ -120,7 +120,7 @@ public final class StateMachine {
             Members members,
             long minLeaseTtlSeconds,
             long quotaBytes,
-            ClusterVersion release,
+            Version release,
             CredentialProviders credentialProviders,
             ChangeListener watchers)
             throws IOException {
@@ -148,7 +148,7 @@ public final class StateMachine {
             Members members,
             long minLeaseTtlSeconds,
             long quotaBytes,
-            ClusterVersion release,
+            Version release,
             CredentialProviders credentialProviders,
             StateLimits limits,
             ChangeListener watchers)
@@ -315,11 +315,10 @@ public final class StateMachine {
     /// Checks that a program of this release may serve a cluster of that version.
     ///
     /// @throws IncompatibleVersionException when it may not
-    public static void requireServable(ClusterVersion version, ClusterVersion release)
-            throws IncompatibleVersionException {
-        var refusal = version.refuses(release);
-        if (refusal != null) {
-            throw new IncompatibleVersionException(refusal);
+    public static void requireServable(Version version, Version release) throws IncompatibleVersionException {
+        if (VersionPolicy.isTooNew(version, release)) {
+            throw new IncompatibleVersionException("cluster cannot be downgraded (current version: " + release.text()
+                    + " is lower than determined cluster version: " + version.shortText() + ").");
         }
     }
 
@@ -389,12 +388,9 @@ public final class StateMachine {
                 : null;
     }
 
-    /// What hangs on a lease. Members of etcd 3.2 don't look at it, and their leader ends leases in nobody's name:
-    /// so with them in the cluster it counts as nothing, or these keys would end only there.
+    /// The keys of a lease on which permissions are checked at apply time.
     private Authorization.LeasedKeys judgedKeys() {
-        var version = members.now().version();
-        boolean with32 = version != null && version.withoutPatch().equals(RELEASE_3_2);
-        return with32 ? (_, _) -> null : lessor::nextKey;
+        return Feature.UNCHECKED_LEASE_KEYS.in(members.now().version()) ? (_, _) -> null : lessor::nextKey;
     }
 
     private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)

@@ -4,6 +4,7 @@ import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Node;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -64,7 +65,7 @@ final class MemberTree {
         demandDone(store.set(attributesPath(member.id()), member.attributes().json()));
     }
 
-    void setVersion(ClusterVersion version) {
+    void setVersion(Version version) {
         demandDone(store.set(VERSION, version.text()));
     }
 
@@ -98,12 +99,12 @@ final class MemberTree {
         return store.get(path, V2Store.Depth.TREE, 0) instanceof V2Outcome.Done(var event) ? event.node() : null;
     }
 
-    private @Nullable ClusterVersion version() throws V2FormatException {
+    private @Nullable Version version() throws V2FormatException {
         var node = node(VERSION);
         if (node == null) {
             return null;
         }
-        var version = node.value() == null ? null : ClusterVersion.parse(node.value());
+        var version = node.value() == null ? null : Version.parse(node.value());
         if (version == null) {
             throw new V2FormatException("invalid cluster version: " + node.value());
         }

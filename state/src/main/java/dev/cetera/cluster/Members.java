@@ -5,6 +5,7 @@ import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -236,7 +237,7 @@ public final class Members {
     }
 
     private MembershipChange setVersion(String text) throws V2FormatException {
-        var version = ClusterVersion.parse(text);
+        var version = Version.parse(text);
         if (version == null) {
             throw new V2FormatException("invalid cluster version: " + text);
         }
@@ -269,7 +270,7 @@ public final class Members {
     /// The request by which a leader sets the cluster's version.
     ///
     /// @param requestId under which the proposer waits
-    public static Request setVersion(long requestId, ClusterVersion version) {
+    public static Request setVersion(long requestId, Version version) {
         return put(requestId, MemberTree.VERSION, version.text());
     }
 

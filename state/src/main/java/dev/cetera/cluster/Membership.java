@@ -1,5 +1,6 @@
 package dev.cetera.cluster;
 
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// @param removed ids that can never come back
 /// @param version null until the first leader has decided it
 public record Membership(
-        List<Member> members, Set<Long> removed, @Nullable ClusterVersion version) {
+        List<Member> members, Set<Long> removed, @Nullable Version version) {
     static final Membership NONE = new Membership(List.of(), Set.of(), null);
 
     public Membership {

@@ -1,5 +1,6 @@
 package dev.cetera.cluster;
 
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ public sealed interface MembershipChange {
     /// The cluster agreed on a version.
     ///
     /// @param before null when the cluster had none
-    record VersionSet(@Nullable ClusterVersion before, ClusterVersion version, List<BucketWrite> writes)
+    record VersionSet(@Nullable Version before, Version version, List<BucketWrite> writes)
             implements MembershipChange {}
 
     /// Nothing changed; raft must be told a change of nothing (node id 0).

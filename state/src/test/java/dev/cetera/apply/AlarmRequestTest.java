@@ -9,7 +9,6 @@ import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.CredentialProviders;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Outcome;
@@ -17,6 +16,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -95,7 +95,7 @@ class AlarmRequestTest {
 
     private StateMachine machine() throws IOException {
         var legacy = new V2Store();
-        var release = new ClusterVersion(3, 3, 27);
+        var release = new Version(3, 3, 27);
         return StateMachine.open(
                         backend,
                         legacy,

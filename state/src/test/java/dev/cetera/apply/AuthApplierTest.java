@@ -36,11 +36,11 @@ import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.Bcrypt;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.schema.Bucket;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -500,7 +500,7 @@ class AuthApplierTest {
         var revocation =
                 request().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
         assertThat(machine.refused(revocation)).isEqualTo(Refusal.USER_EMPTY);
-        machine.entry(Members.setVersion(1, new ClusterVersion(3, 2, 0)).toByteArray());
+        machine.entry(Members.setVersion(1, new Version(3, 2, 0)).toByteArray());
         long before = machine.revision();
         done(revocation);
         assertThat(machine.revision()).isEqualTo(before + 1);

@@ -15,7 +15,6 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.CredentialProviders;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.mvcc.Changes;
@@ -24,6 +23,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ import java.util.List;
 /// A state machine to which tests apply one request after the other. Confined to the test.
 final class Machine {
     static final Path DB = Path.of("/db");
-    static final ClusterVersion RELEASE = new ClusterVersion(3, 3, 27);
+    static final Version RELEASE = new Version(3, 3, 27);
 
     final StateMachine state;
     final List<Changes> told = new ArrayList<>();

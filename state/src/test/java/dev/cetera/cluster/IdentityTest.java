@@ -8,7 +8,6 @@ import dev.cetera.raft.ConfChange;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -135,27 +134,5 @@ final class IdentityTest {
                         + " --initial-cluster=default=http://localhost:2380,default=http://x:1");
         UnaryOperator<String> resolve = url -> url.replace("name", "10.0.0.1");
         InitialCluster.parse("a=http://name:1").checkAdvertised("a", List.of("http://10.0.0.1:1"), resolve);
-    }
-
-    @Test
-    void versionsCompareByNumber() {
-        var v33 = Objects.requireNonNull(ClusterVersion.parse("3.3.27"));
-        assertThat(v33.withoutPatch().text()).isEqualTo("3.3.0");
-        assertThat(v33.shortText()).isEqualTo("3.3");
-        assertThat(ClusterVersion.parse("3.10.0")).isGreaterThan(v33);
-        assertThat(ClusterVersion.parse("3.4.0-rc.0")).isEqualTo(new ClusterVersion(3, 4, 0));
-        for (var bad : List.of("", "3", "3.3", "a.b.c", "not_decided", "3.3.0.0")) {
-            assertThat(ClusterVersion.parse(bad)).as(bad).isNull();
-        }
-    }
-
-    @Test
-    void aNewerClusterRefusesAnOlderProgram() {
-        var server = new ClusterVersion(3, 3, 27);
-        assertThat(new ClusterVersion(3, 3, 0).refuses(server)).isNull();
-        assertThat(new ClusterVersion(3, 2, 0).refuses(server)).isNull();
-        assertThat(new ClusterVersion(3, 4, 0).refuses(server))
-                .isEqualTo("cluster cannot be downgraded (current version: 3.3.27 is lower than determined cluster"
-                        + " version: 3.4).");
     }
 }

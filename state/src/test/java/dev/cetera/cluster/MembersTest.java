@@ -8,6 +8,7 @@ import dev.cetera.raft.ConfChange;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -162,7 +163,7 @@ final class MembersTest {
 
     @Test
     void theVersionIsSetByARequest() throws V2FormatException {
-        var version = new ClusterVersion(3, 3, 0);
+        var version = new Version(3, 3, 0);
         var change = Objects.requireNonNull(members.apply(Members.setVersion(1, version)));
         assertThat(change).isInstanceOfSatisfying(MembershipChange.VersionSet.class, set -> {
             assertThat(set.before()).isNull();
@@ -206,14 +207,14 @@ final class MembersTest {
                         List.of("http://127.0.0.1:31040"),
                         false));
         assertThat(now.isRemoved(0x72e5fa39c23d252L)).isTrue();
-        assertThat(now.version()).isEqualTo(new ClusterVersion(3, 3, 0));
+        assertThat(now.version()).isEqualTo(new Version(3, 3, 0));
     }
 
     @Test
     void loadingReadsBackWhatWasApplied() throws V2FormatException {
         addBoth();
         members.apply(Members.publish(5, A, new Member.Attributes("<m>", List.of("http://c:1"))));
-        members.apply(Members.setVersion(6, new ClusterVersion(3, 2, 0)));
+        members.apply(Members.setVersion(6, new Version(3, 2, 0)));
         members.apply(Members.add(7, new Member(7, List.of("http://l:1"), "", List.of(), true)));
         members.apply(Members.remove(8, B));
         var copy = new V2Store();

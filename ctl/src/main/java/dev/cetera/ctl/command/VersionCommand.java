@@ -2,11 +2,12 @@ package dev.cetera.ctl.command;
 
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.version.Version;
 
 /// The version of etcdctl that this one is like.
 public final class VersionCommand {
-    public static final String VERSION = "3.3.27";
-    public static final String API_VERSION = "3.3";
+    public static final String VERSION = Version.CURRENT.text();
+    public static final String API_VERSION = Version.CURRENT.shortText();
 
     static final Command<Session> COMMAND =
             Command.of("version", "Prints the compatible etcdctl and API versions", session -> {

@@ -2,7 +2,6 @@ package dev.cetera.lab.fuzz;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
@@ -15,6 +14,7 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
@@ -249,7 +249,7 @@ final class DiskTargets {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
             var members = stateMachineFixture.machine().members();
             members.apply(Members.publish(7, 1, new Member.Attributes("m1", List.of("http://h:2379"))));
-            members.apply(Members.setVersion(8, new ClusterVersion(3, 3, 0)));
+            members.apply(Members.setVersion(8, new Version(3, 3, 0)));
             members.apply(Members.add(9, Member.of(2, List.of("http://h2:2380"), "")));
             members.apply(Members.remove(10, 2));
             for (var request : StateTargets.legacyRequests()) {

@@ -4,7 +4,6 @@ import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.CredentialProviders;
 import dev.cetera.auth.TokenListener;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
@@ -14,6 +13,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import java.util.TreeSet;
 final class StateMachineFixture implements Closeable {
     static final Path DIRECTORY = Path.of("/member/snap");
     static final Path DATABASE = DIRECTORY.resolve("db");
-    static final ClusterVersion RELEASE = new ClusterVersion(3, 3, 27);
+    static final Version RELEASE = new Version(3, 3, 27);
     static final Member FIRST = new Member(1, List.of("http://h1:2380"), "m1", List.of("http://h1:2379"), false);
 
     private static final long MIN_TTL_SECONDS = 2;

@@ -1,10 +1,10 @@
 package dev.cetera.http.ops;
 
-import dev.cetera.config.Release;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.node.Node;
+import dev.cetera.version.Version;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -38,7 +38,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     public void serve(Request request, Consumer<Response> reply) {
         reply.accept(
                 request.method().equals("GET")
-                        ? Response.json("{\"etcdserver\":\"" + Release.CURRENT.version() + "\",\"etcdcluster\":\""
+                        ? Response.json("{\"etcdserver\":\"" + Version.CURRENT.text() + "\",\"etcdcluster\":\""
                                 + clusterVersion.get() + "\"" + extraFields + "}")
                         : Response.notAllowed("GET"));
     }

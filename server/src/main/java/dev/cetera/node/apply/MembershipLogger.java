@@ -1,10 +1,10 @@
 package dev.cetera.node.apply;
 
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
+import dev.cetera.version.Version;
 import org.jspecify.annotations.Nullable;
 
 /// Logs changes to the membership and the cluster version with etcd's messages. Immutable.
@@ -49,7 +49,7 @@ public final class MembershipLogger {
         versionChanged(before.version(), after.version());
     }
 
-    private static void versionChanged(@Nullable ClusterVersion before, @Nullable ClusterVersion after) {
+    private static void versionChanged(@Nullable Version before, @Nullable Version after) {
         if (after == null || after.equals(before)) {
             return;
         }

@@ -3,12 +3,10 @@ package dev.cetera.node.bootstrap;
 import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.CredentialProviders;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.config.Clustering;
-import dev.cetera.config.Release;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
@@ -32,6 +30,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -77,9 +76,6 @@ public final class Bootstrap {
             }
         }
     }
-
-    public static final ClusterVersion RELEASE =
-            new ClusterVersion(Release.CURRENT.major(), Release.CURRENT.minor(), Release.CURRENT.patch());
 
     private static final Log LOG = Log.of("etcdserver");
     private static final Log WAL_LOG = Log.of("wal");
@@ -408,7 +404,7 @@ public final class Bootstrap {
         }
         var version = members.now().version();
         if (version != null) {
-            StateMachine.requireServable(version, RELEASE);
+            StateMachine.requireServable(version, Version.CURRENT);
         }
         LOG.info("recovered store from snapshot at index " + snapshot.meta().index());
     }
@@ -420,7 +416,7 @@ public final class Bootstrap {
                 members,
                 Lessor.minTtlSeconds(config.electionTicks(), config.tickMillis()),
                 config.effectiveQuotaBytes(),
-                RELEASE,
+                Version.CURRENT,
                 credentialProviders,
                 around.sizes().state(),
                 watchers);

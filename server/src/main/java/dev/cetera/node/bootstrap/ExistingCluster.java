@@ -1,7 +1,6 @@
 package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.BadClusterException;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.InitialCluster;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
@@ -11,6 +10,8 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient.ClusterView;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -146,14 +147,14 @@ final class ExistingCluster {
             if (version == null) {
                 continue;
             }
-            var most = Bootstrap.RELEASE.withoutPatch();
-            if (version.compareTo(ClusterVersion.LOWEST) < 0) {
+            var most = Version.CURRENT.withoutPatch();
+            if (VersionPolicy.isTooOld(version)) {
                 LOG.warning("the running cluster version(" + version.text()
-                        + ") is lower than the minimal cluster version(" + ClusterVersion.LOWEST.text()
+                        + ") is lower than the minimal cluster version(" + VersionPolicy.MIN_CLUSTER.text()
                         + ") supported");
                 return false;
             }
-            if (version.compareTo(most) > 0) {
+            if (VersionPolicy.isTooNew(version, most)) {
                 LOG.warning("the running cluster version(" + version.text()
                         + ") is higher than the maximum cluster version(" + most.text() + ") supported");
                 return false;
@@ -163,7 +164,7 @@ final class ExistingCluster {
         return compatible;
     }
 
-    private @Nullable ClusterVersion clusterVersion(Member member) throws StartException {
+    private @Nullable Version clusterVersion(Member member) throws StartException {
         var id = MemberId.text(member.id());
         String text;
         try {
@@ -173,7 +174,7 @@ final class ExistingCluster {
             LOG.warning("cannot get the version of member " + id + " (" + failed.getMessage() + ")");
             return null;
         }
-        var version = ClusterVersion.parse(text);
+        var version = Version.parse(text);
         if (version == null) {
             LOG.error("cannot understand the cluster version of member " + id + " (" + text
                     + " is not in dotted-tri format)");

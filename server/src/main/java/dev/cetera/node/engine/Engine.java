@@ -56,6 +56,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.token.TokenProvider;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.util.List;
@@ -277,7 +278,7 @@ public final class Engine implements RaftReceiver {
             LOG.warning("backend quota " + config.quotaBytes() + " exceeds maximum recommended quota "
                     + RECOMMENDED_QUOTA_BYTES);
         }
-        LOG.info("starting server... [version: " + Bootstrap.RELEASE.text() + ", cluster version: "
+        LOG.info("starting server... [version: " + Version.CURRENT.text() + ", cluster version: "
                 + (version == null ? "to_be_decided" : version.shortText()) + "]");
         var unfinished = result.unfinished();
         if (unfinished != null) {

@@ -6,30 +6,22 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.cluster.ClusterVersion;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import org.jspecify.annotations.Nullable;
 
-/// What may be proposed to a cluster of some version. The version is that of its oldest member, and an entry
-/// must mean the same to all of them: an older one ignores what it does not know and ends up with other keys,
-/// or stops for good. Immutable.
+/// Rejects requests that must not be proposed at a cluster version. An entry must mean the same to every member: an
+/// older one would ignore the parts that it does not know and diverge, or crash at every start. Immutable.
 ///
 /// @param version null while the cluster has not agreed on one
-public record Capabilities(@Nullable ClusterVersion version) {
-    private static final ClusterVersion NESTED_TXN = new ClusterVersion(3, 3, 0);
-    private static final ClusterVersion CORRUPT_ALARM = new ClusterVersion(3, 3, 0);
-    private static final ClusterVersion LEARNERS = new ClusterVersion(3, 4, 0);
-
-    private boolean atLeast(ClusterVersion needed) {
-        return version != null && version.compareTo(needed) >= 0;
-    }
-
+public record Capabilities(@Nullable Version version) {
     /// Why a request must not be proposed; null if it may.
     @Nullable
     Refusal refuses(InternalRaftRequest.Builder request) {
-        if (request.hasTxn() && !atLeast(NESTED_TXN) && isBeyond32(request.getTxn())) {
+        if (request.hasTxn() && !Feature.NESTED_TXN.in(version) && isBeyond32(request.getTxn())) {
             return Refusal.TXN_NEEDS_NEWER_CLUSTER;
         }
-        if (request.hasAlarm() && !atLeast(CORRUPT_ALARM) && raisesCorrupt(request.getAlarm())) {
+        if (request.hasAlarm() && !Feature.CORRUPT_ALARM.in(version) && raisesCorrupt(request.getAlarm())) {
             return Refusal.CORRUPT_ALARM_NEEDS_NEWER_CLUSTER;
         }
         return null;
@@ -37,7 +29,7 @@ public record Capabilities(@Nullable ClusterVersion version) {
 
     /// Why a change of the membership that is about a learner must not be proposed; null if it may.
     public @Nullable Refusal refusesLearners() {
-        return atLeast(LEARNERS) ? null : Refusal.LEARNERS_NEED_NEWER_CLUSTER;
+        return Feature.LEARNERS.in(version) ? null : Refusal.LEARNERS_NEED_NEWER_CLUSTER;
     }
 
     /// Whether members of 3.2 would take a transaction for another one.

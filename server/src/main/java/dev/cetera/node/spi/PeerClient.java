@@ -3,9 +3,9 @@ package dev.cetera.node.spi;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
-import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,11 +22,6 @@ public interface PeerClient {
     record Versions(String server, String cluster, String program) {
         private static final String OURS = "cetera";
 
-        /// The first releases of etcd 3.4 and 3.5 that read all leases from their file.
-        private static final ClusterVersion KEEPS_LEASES = new ClusterVersion(3, 4, 20);
-
-        private static final ClusterVersion KEEPS_LEASES_TOO = new ClusterVersion(3, 5, 3);
-
         /// Of a member of etcd.
         public Versions(String server, String cluster) {
             this(server, cluster, "");
@@ -39,19 +34,14 @@ public interface PeerClient {
 
         /// Whether it forgets leases with a negative id, and that with the largest, each time that it starts.
         public boolean forgetsLeases() {
-            var release = ClusterVersion.parse(server);
-            if (program.equals(OURS) || release == null) {
-                return false;
-            }
-            boolean older = release.compareTo(KEEPS_LEASES_TOO.withoutPatch()) < 0;
-            return release.compareTo(older ? KEEPS_LEASES : KEEPS_LEASES_TOO) < 0;
+            var release = Version.parse(server);
+            return !program.equals(OURS) && release != null && !Feature.ALL_LEASE_IDS_RESTORED.in(release);
         }
 
         /// Whether it takes a permission for no key at all. Later releases of etcd 3.4 refuse one when they apply
         /// it, and the revision of their rights stays behind ours.
         public boolean takesPermissionsWithoutKeys() {
-            var release = ClusterVersion.parse(server);
-            return release != null && release.withoutPatch().compareTo(Bootstrap.RELEASE.withoutPatch()) <= 0;
+            return Feature.EMPTY_PERMISSION_RANGE.in(Version.parse(server));
         }
     }
 

@@ -1,18 +1,18 @@
 package dev.cetera.node.task;
 
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
-import dev.cetera.node.bootstrap.Bootstrap;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -86,7 +86,7 @@ final class VersionMonitor {
 
     private boolean mayRise() {
         var version = members.now().version();
-        return version == null || version.compareTo(Bootstrap.RELEASE.withoutPatch()) < 0;
+        return version == null || VersionPolicy.isUpgrade(version, Version.CURRENT.withoutPatch());
     }
 
     /// A new leader decides at once.
@@ -111,7 +111,7 @@ final class VersionMonitor {
         var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     var decision =
-                            decide(answers.stream().map(CompletableFuture::join).toList(), Bootstrap.RELEASE);
+                            decide(answers.stream().map(CompletableFuture::join).toList(), Version.CURRENT);
                     if (open.compareAndSet(true, false)) {
                         decided(decision);
                     }
@@ -131,7 +131,7 @@ final class VersionMonitor {
 
     private CompletableFuture<Release> release(Member member) {
         if (member.id() == memberId) {
-            return CompletableFuture.completedFuture(new Release(memberId, Bootstrap.RELEASE.text()));
+            return CompletableFuture.completedFuture(new Release(memberId, Version.CURRENT.text()));
         }
         return peerClient.versions(member).handle((versions, failed) -> {
             if (versions != null) {
@@ -146,46 +146,44 @@ final class VersionMonitor {
     /// The lowest of the releases, without its patch level; null when one of them is not known.
     ///
     /// @param ours what this member runs; it warns of higher ones
-    static @Nullable ClusterVersion decide(List<Release> releases, ClusterVersion ours) {
-        ClusterVersion lowest = null;
+    static @Nullable Version decide(List<Release> releases, Version ours) {
+        var versions = new ArrayList<Version>();
         for (var release : releases) {
             var text = release.text();
             if (text == null) {
                 return null;
             }
-            var version = ClusterVersion.parse(text);
+            var version = Version.parse(text);
             if (version == null) {
                 LOG.error("cannot understand the version of member " + MemberId.text(release.member()) + " (" + text
                         + ")");
                 return null;
             }
-            if (ours.compareTo(version) < 0) {
+            if (VersionPolicy.isUpgrade(ours, version)) {
                 LOG.warning("the local etcd version " + ours.text() + " is not up-to-date");
                 LOG.warning("member " + MemberId.text(release.member()) + " has a higher version " + text);
             }
-            if (lowest == null || version.compareTo(lowest) < 0) {
-                lowest = version;
-            }
+            versions.add(version);
         }
-        return lowest == null ? null : lowest.withoutPatch();
+        return versions.isEmpty() ? null : VersionPolicy.commonVersion(versions);
     }
 
-    private void decided(@Nullable ClusterVersion decision) {
+    private void decided(@Nullable Version decision) {
         var current = members.now().version();
         if (status.get().role() != Role.LEADER) {
             return;
         }
         if (current == null) {
-            var first = decision == null ? ClusterVersion.LOWEST : decision;
+            var first = decision == null ? VersionPolicy.MIN_CLUSTER : decision;
             LOG.info("setting up the initial cluster version to " + first.shortText());
             propose(first);
-        } else if (decision != null && decision.compareTo(current) > 0) {
+        } else if (decision != null && VersionPolicy.isUpgrade(current, decision)) {
             LOG.info("updating the cluster version from " + current.shortText() + " to " + decision.shortText());
             propose(decision);
         }
     }
 
-    private void propose(ClusterVersion version) {
+    private void propose(Version version) {
         proposer.legacy(id -> Members.setVersion(id, version));
     }
 }

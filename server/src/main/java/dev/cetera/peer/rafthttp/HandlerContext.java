@@ -1,7 +1,9 @@
 package dev.cetera.peer.rafthttp;
 
-import dev.cetera.config.Release;
 import dev.cetera.logs.LogLevel;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,23 +49,23 @@ final class HandlerContext {
     }
 
     Check check(HttpHeaders headers, PeerContext around) {
-        var server = ServerVersion.parse(headers.get(RequestFactory.SERVER_VERSION, "2.0.0"));
-        var minCluster = ServerVersion.parse(headers.get(RequestFactory.MIN_CLUSTER_VERSION, "2.0.0"));
+        var server = Version.parse(headers.get(RequestFactory.SERVER_VERSION, "2.0.0"));
+        var minCluster = Version.parse(headers.get(RequestFactory.MIN_CLUSTER_VERSION, "2.0.0"));
         if (server == null || minCluster == null) {
             return new Check.Garbage();
         }
         var name = headers.get(RequestFactory.SERVER_FROM, "");
-        var release = Release.CURRENT;
+        var release = Version.CURRENT;
         var versions = ": remote[" + name + "]=" + headers.get(RequestFactory.SERVER_VERSION, "2.0.0") + ", local="
-                + release.version();
-        if (server.compare(3, 0) < 0) {
+                + release.text();
+        if (!Feature.PEER_PROTOCOL.in(server)) {
             around.log()
                     .merged(
                             LogLevel.ERROR,
                             "request version incompatibility (remote version is too low" + versions + ")");
             return new Check.Refused(PostResponse.INCOMPATIBLE);
         }
-        if (minCluster.compare(release.major(), release.minor()) > 0) {
+        if (VersionPolicy.isTooNew(minCluster.withoutPatch(), release)) {
             around.log()
                     .merged(
                             LogLevel.ERROR,

@@ -1,7 +1,8 @@
 package dev.cetera.peer.rafthttp;
 
-import dev.cetera.config.Release;
 import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
@@ -23,9 +24,6 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised) {
     static final String MIN_CLUSTER_VERSION = "X-Min-Cluster-Version";
     static final String PEER_URLS = "X-Peerurls";
     static final String RAFT_TO = "X-Raft-To";
-
-    /// The oldest cluster that members of any release 3.x work in.
-    static final String OLDEST_CLUSTER = "3.0.0";
 
     static final String POST_PATH = "/raft";
     static final String STREAM_PATH = "/raft/stream/";
@@ -66,9 +64,9 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised) {
     private HttpHeaders identify(HttpHeaders headers, PeerUrl url) {
         return headers.set(HttpHeaderNames.HOST, url.address())
                 .set(CLUSTER_ID, Long.toHexString(clusterId))
-                .set(MIN_CLUSTER_VERSION, OLDEST_CLUSTER)
+                .set(MIN_CLUSTER_VERSION, VersionPolicy.MIN_CLUSTER.text())
                 .set(PEER_URLS, String.join(",", advertised))
                 .set(SERVER_FROM, Long.toHexString(memberId))
-                .set(SERVER_VERSION, Release.CURRENT.version());
+                .set(SERVER_VERSION, Version.CURRENT.text());
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
-import dev.cetera.config.Release;
+import dev.cetera.version.Version;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -158,7 +158,7 @@ final class Responder {
             headers.set(RequestFactory.CLUSTER_ID, clusterId);
         }
         if (saysVersion) {
-            headers.set(RequestFactory.SERVER_VERSION, Release.CURRENT.version());
+            headers.set(RequestFactory.SERVER_VERSION, Version.CURRENT.text());
         }
         return headers.set(HttpHeaderNames.DATE, DATE.format(Instant.now()));
     }

@@ -5,6 +5,8 @@ import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.peer.codec.FrameReader;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.MessageCodec.Decoded;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
@@ -147,8 +149,8 @@ final class StreamReader {
                 notDialed("malformed HTTP response");
                 return;
             }
-            var version = ServerVersion.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
-            if (version == null || !version.hasStreams()) {
+            var version = Version.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
+            if (!Feature.PEER_STREAMS.in(version)) {
                 unsupported();
                 return;
             }

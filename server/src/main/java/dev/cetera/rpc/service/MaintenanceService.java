@@ -14,7 +14,6 @@ import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderResponse;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
-import dev.cetera.config.Release;
 import dev.cetera.logs.Log;
 import dev.cetera.metrics.Histogram;
 import dev.cetera.node.Callback;
@@ -23,6 +22,7 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
+import dev.cetera.version.Version;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.Executor;
 
@@ -71,7 +71,7 @@ final class MaintenanceService {
                 callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
-                        .setVersion(Release.CURRENT.version())
+                        .setVersion(Version.CURRENT.text())
                         .build()));
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.apply.IncompatibleVersionException;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.FakeDisk;
@@ -28,6 +27,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
@@ -517,7 +517,7 @@ class BootstrapTest {
         legacy.recover(newest.data());
         var members = new Members(legacy);
         members.load();
-        members.apply(Members.setVersion(1, new ClusterVersion(3, 4, 0)));
+        members.apply(Members.setVersion(1, new Version(3, 4, 0)));
         snapshots.save(new Snapshot(newest.meta(), legacy.save()));
         var before = files(disk);
 

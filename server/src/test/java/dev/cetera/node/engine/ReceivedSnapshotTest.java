@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.apply.IncompatibleVersionException;
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
@@ -18,6 +17,7 @@ import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -346,7 +346,7 @@ class ReceivedSnapshotTest {
         legacy.recover(scene.message().snapshot().data());
         var members = new Members(legacy);
         members.load();
-        members.apply(Members.setVersion(1, new ClusterVersion(3, 9, 0)));
+        members.apply(Members.setVersion(1, new Version(3, 9, 0)));
         var newer = new Snapshot(scene.message().snapshot().meta(), legacy.save());
         member.receive(with(scene.message(), newer), scene.database());
         assertThatThrownBy(member::settle)

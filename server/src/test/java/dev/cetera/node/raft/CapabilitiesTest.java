@@ -12,7 +12,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.cluster.ClusterVersion;
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 final class CapabilitiesTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
     private static final Capabilities OF_NONE = new Capabilities(null);
-    private static final Capabilities OF_32 = new Capabilities(new ClusterVersion(3, 2, 0));
-    private static final Capabilities OF_33 = new Capabilities(new ClusterVersion(3, 3, 0));
-    private static final Capabilities OF_34 = new Capabilities(new ClusterVersion(3, 4, 0));
+    private static final Capabilities OF_32 = new Capabilities(new Version(3, 2, 0));
+    private static final Capabilities OF_33 = new Capabilities(new Version(3, 3, 0));
+    private static final Capabilities OF_34 = new Capabilities(new Version(3, 4, 0));
 
     private static RequestOp put() {
         return RequestOp.newBuilder()

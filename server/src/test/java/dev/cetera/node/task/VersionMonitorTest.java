@@ -2,16 +2,16 @@ package dev.cetera.node.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.cluster.ClusterVersion;
 import dev.cetera.logs.LogLines;
 import dev.cetera.node.task.VersionMonitor.Release;
+import dev.cetera.version.Version;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class VersionMonitorTest {
-    private static final ClusterVersion OURS = new ClusterVersion(3, 3, 27);
+    private static final Version OURS = new Version(3, 3, 27);
 
     private static @Nullable String decision(@Nullable String... releases) {
         var decided = VersionMonitor.decide(
