@@ -93,7 +93,7 @@ final class Operators {
         through.soon(
                 through.life(),
                 0,
-                () -> through.engine().reconfigure(change, new Callback<>() {
+                () -> through.engine().proposer().reconfigure(change, new Callback<>() {
                     @Override
                     public void done(ConfChangeResult outcome) {
                         trace.add(

@@ -84,14 +84,14 @@ final class QuiescentScenarios {
         var lessor = leader.engine().machine().leases();
         var grant = InternalRaftRequest.newBuilder()
                 .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(1));
-        leader.soon(leader.life(), 0, () -> leader.engine().propose(grant, countedBy(new AtomicInteger())));
+        leader.soon(leader.life(), 0, () -> leader.engine().proposer().propose(grant, countedBy(new AtomicInteger())));
         // A cluster that has no space gives none.
         long patience = eventQueue.now() + 3 * EventQueue.SECOND;
         while (lessor.expiredAt(leader.clock.nanos(), 1).isEmpty() && eventQueue.now() < patience) {
             eventQueue.runUntil(eventQueue.now() + 10 * EventQueue.MILLISECOND);
         }
         var renewed = new AtomicInteger();
-        leader.soon(leader.life(), 0, () -> leader.engine().renew(LEASE, countedBy(renewed)));
+        leader.soon(leader.life(), 0, () -> leader.engine().leaseRouter().renew(LEASE, countedBy(renewed)));
         eventQueue.runUntil(eventQueue.now() + 20 * EventQueue.MILLISECOND);
         operators.moveLeader(leader, next, _ -> {});
         finalChecks.await(() -> next.leads() ? null : leader + " can't hand over to " + next);
@@ -145,7 +145,7 @@ final class QuiescentScenarios {
         var renewed = new AtomicInteger();
         var read = new AtomicInteger();
         network.cut(asking, leader);
-        asking.soon(asking.life(), 0, () -> asking.engine().renew(1, countedBy(renewed)));
+        asking.soon(asking.life(), 0, () -> asking.engine().leaseRouter().renew(1, countedBy(renewed)));
         for (int i = 0; i < READERS; i++) {
             asking.soon(
                     asking.life(),

@@ -356,7 +356,7 @@ public final class Simulation {
         var request = requests.next(model.revision());
         var one = new Pending(request.clone().build());
         pending.add(one);
-        member.propose(request, new Callback<>() {
+        member.proposer().propose(request, new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 acknowledge(one, outcome);

@@ -1,5 +1,6 @@
 package dev.cetera.node.engine;
 
+import dev.cetera.node.lease.LeaseRouter;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -421,24 +422,12 @@ public final class Engine implements RaftReceiver {
 
     // ---- requests, from any thread ----
 
-    /// Proposes a request; it is answered when it is applied here, refused, or given up. Without a leader it
-    /// waits for one.
-    public void propose(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
-        proposer.propose(request, callback);
+    public Proposer proposer() {
+        return proposer;
     }
 
-    /// As above, on somebody's account instead of this member's own.
-    public void propose(
-            InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<? extends Message>> callback) {
-        proposer.propose(request, authInfo, callback);
-    }
-
-    /// Proposes a change of the membership; it is answered when it is applied here, refused, or given up.
-    /// Whether it is a wise one is the caller's to know.
-    ///
-    /// @param change by its request id
-    public void reconfigure(LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        proposer.reconfigure(change, callback);
+    public LeaseRouter leaseRouter() {
+        return backgroundTasks.leaseKeeper();
     }
 
     /// Hands leadership over to another voter.
@@ -479,18 +468,6 @@ public final class Engine implements RaftReceiver {
         return ids.nextLease();
     }
 
-    /// Starts the countdown of a lease again, here or with the leader.
-    ///
-    /// @param callback the seconds until it ends; 0 for a lease that there is not
-    public void renew(long lease, Callback<Long> callback) {
-        backgroundTasks.leaseKeeper().renew(lease, callback);
-    }
-
-    /// What is left of a lease, by the leader's clock; TTL -1 for a lease that there is not.
-    public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        backgroundTasks.leaseKeeper().timeToLive(request, callback);
-    }
-
     // ---- what other members ask, from any thread ----
 
     /// See [dev.cetera.node.PeerRequestHandler#caughtUp].
@@ -524,11 +501,6 @@ public final class Engine implements RaftReceiver {
                 }
             }
         });
-    }
-
-    /// See [dev.cetera.node.PeerRequestHandler#timeToLiveHere].
-    public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
-        return backgroundTasks.leaseKeeper().timeToLiveHere(request);
     }
 
     // ---- what the link delivers, from any thread ----

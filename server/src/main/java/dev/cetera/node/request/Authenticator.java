@@ -124,7 +124,7 @@ final class Authenticator {
         var logged = InternalAuthenticateRequest.newBuilder()
                 .setName(request.getName())
                 .setSimpleToken(newToken.logged());
-        engine.propose(
+        engine.proposer().propose(
                 InternalRaftRequest.newBuilder().setAuthenticate(logged),
                 AuthInfo.NOBODY,
                 Callback.onTheWayTo(callback, outcome -> {

@@ -210,10 +210,6 @@ final class KeyRequests {
         };
     }
 
-    void put(Authorizer authorizer, PutRequest request, Callback<PutResponse> callback) {
-        requests.propose(authorizer, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, callback);
-    }
-
     void deleteRange(Authorizer authorizer, DeleteRangeRequest request, Callback<DeleteRangeResponse> callback) {
         var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
         propose(authorizer, change, deletedBy(request), DeleteRangeResponse.class, callback);

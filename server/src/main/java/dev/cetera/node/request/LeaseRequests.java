@@ -88,7 +88,7 @@ final class LeaseRequests {
                 .setID(leaseId)
                 .setHeader(ResponseHeader.newBuilder()
                         .setRevision(engine.machine().store().view().revision()));
-        engine.renew(
+        engine.leaseRouter().renew(
                 leaseId,
                 Callback.onTheWayTo(
                         callback,
@@ -101,7 +101,7 @@ final class LeaseRequests {
                 callback,
                 response -> requests.enter(
                         authorizer, needs -> needs.leasedKeys(keys(response)), callback, _ -> callback.done(response)));
-        requests.enter(authorizer, Authorization::somebody, callback, _ -> engine.timeToLive(request, known));
+        requests.enter(authorizer, Authorization::somebody, callback, _ -> engine.leaseRouter().timeToLive(request, known));
     }
 
     private static List<byte[]> keys(LeaseTimeToLiveResponse response) {

@@ -63,6 +63,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalNode implements Node {
     /// The request handlers shared by the instances of all callers.
     private record Handlers(
+            RaftRequests proposals,
             MemberRequests changes,
             KeyRequests keys,
             LeaseRequests leases,
@@ -95,7 +96,7 @@ public final class LocalNode implements Node {
             BlockingExecutor keyHashes) {
         var requests = new RaftRequests(engine);
         this.engine = engine;
-        this.handlers = new Handlers(
+        this.handlers = new Handlers(requests,
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
                 new KeyRequests(engine.machine(), requests, work, engine.time(), engine.meters()),
                 new LeaseRequests(engine, requests, work),
@@ -225,7 +226,7 @@ public final class LocalNode implements Node {
 
     @Override
     public void put(PutRequest request, Callback<PutResponse> callback) {
-        handlers.keys().put(authorizer, request, callback);
+        handlers.proposals().propose(authorizer, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, callback);
     }
 
     @Override
@@ -294,7 +295,7 @@ public final class LocalNode implements Node {
 
     @Override
     public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
-        return engine.timeToLiveHere(request);
+        return engine.leaseRouter().timeToLiveHere(request);
     }
 
     // ---- cluster and maintenance ----

@@ -54,7 +54,7 @@ final class RaftRequests {
     /// Proposes a change of the membership, if the caller may. The log does not even say who wants it, so nobody
     /// would notice later that a right was taken back.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        enterUpToDate(authorizer, Authorization::root, callback, _ -> engine.reconfigure(change, callback));
+        enterUpToDate(authorizer, Authorization::root, callback, _ -> engine.proposer().reconfigure(change, callback));
     }
 
     /// @param authSnapshot under which the caller may make the request
@@ -65,7 +65,7 @@ final class RaftRequests {
             Class<T> type,
             int tries,
             Callback<T> callback) {
-        engine.propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
+        engine.proposer().propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 switch (outcome) {

@@ -54,7 +54,7 @@ final class LocalHasher implements CorruptionCheck.LocalState {
                 .setMemberID(member)
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.CORRUPT);
-        engine.propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
+        engine.proposer().propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
             public void done(Outcome<? extends Message> outcome) {}
 

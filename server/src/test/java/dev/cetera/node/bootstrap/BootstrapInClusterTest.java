@@ -99,7 +99,7 @@ class BootstrapInClusterTest {
     private static InMemoryCluster.One newcomer(InMemoryCluster cluster, String flag) throws Exception {
         var member = Member.of(77, List.of("http://d:2380"), "");
         var added = new Kept<ConfChangeResult>();
-        cluster.leader().engine().reconfigure(id -> Members.add(id, member), added);
+        cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, member), added);
         cluster.pass(200);
         assertThat(added.values).hasSize(1);
         var one = cluster.add("d", flag);
@@ -302,7 +302,7 @@ class BootstrapInClusterTest {
             cluster.untilLed();
             // Is in the log all the same.
             var refused = new Kept<ConfChangeResult>();
-            alone.engine().reconfigure(id -> Members.add(id, Member.of(7, List.of(alone.peerUrl), "")), refused);
+            alone.engine().proposer().reconfigure(id -> Members.add(id, Member.of(7, List.of(alone.peerUrl), "")), refused);
             cluster.pass(1_000);
             assertThat(refused.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.PEER_URL_EXISTS));
             var put = alone.put("key", "value");

@@ -235,12 +235,12 @@ class EngineTest {
             member.settle();
             var early = new Kept<Long>();
             member.pass(4_000);
-            member.engine.renew(7, early);
+            member.engine.leaseRouter().renew(7, early);
             assertThat(early.values).containsExactly(5L);
 
             member.pass(5_001);
             var late = new Kept<Long>();
-            member.engine.renew(7, late);
+            member.engine.leaseRouter().renew(7, late);
             assertThat(late.isOpen()).isTrue();
             member.engine.sweep();
             member.engine.sweep();
@@ -253,7 +253,7 @@ class EngineTest {
                     .as("revoked once")
                     .isEqualTo(3);
             var unknown = new Kept<Long>();
-            member.engine.renew(7, unknown);
+            member.engine.leaseRouter().renew(7, unknown);
             assertThat(unknown.values).containsExactly(0L);
         }
     }
@@ -265,7 +265,7 @@ class EngineTest {
             member.settle();
             member.pass(5_001);
             var late = new Kept<Long>();
-            member.engine.renew(7, late);
+            member.engine.leaseRouter().renew(7, late);
             member.pass(7_000);
             member.engine.sweep();
             assertThat(late.refusals).containsExactly(Refusal.TIMED_OUT);
@@ -302,7 +302,7 @@ class EngineTest {
         member.settle();
         member.pass(5_001);
         var keepAlive = new Kept<Long>();
-        member.engine.renew(7, keepAlive);
+        member.engine.leaseRouter().renew(7, keepAlive);
         var put = member.put("a", "1");
 
         member.engine.refuseAll();

@@ -145,7 +145,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public Kept<Outcome<? extends Message>> propose(InternalRaftRequest.Builder request) {
             var kept = new Kept<Outcome<? extends Message>>();
-            engine().propose(request, kept);
+            engine().proposer().propose(request, kept);
             return kept;
         }
 
@@ -526,7 +526,7 @@ public final class InMemoryCluster implements AutoCloseable {
             var one = reachable(leader);
             return one == null
                     ? nobody()
-                    : answered(one, callback -> callback.done(one.engine().timeToLiveHere(request)));
+                    : answered(one, callback -> callback.done(one.engine().leaseRouter().timeToLiveHere(request)));
         }
 
         private @Nullable One reachable(dev.cetera.cluster.Member member) {

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 class LeasesInClusterTest {
     private static void grantTo(InMemoryCluster cluster, long lease, long seconds, String key) throws Exception {
         var granted = new Kept<Outcome<? extends Message>>();
-        cluster.leader().engine().propose(SteppedEngine.grant(lease, seconds), granted);
+        cluster.leader().engine().proposer().propose(SteppedEngine.grant(lease, seconds), granted);
         cluster.settle();
-        cluster.leader().engine().propose(SteppedEngine.put(key, "value", lease), new Kept<>());
+        cluster.leader().engine().proposer().propose(SteppedEngine.put(key, "value", lease), new Kept<>());
         cluster.settle();
         assertThat(granted.values).hasSize(1);
         assertThat(cluster.leader().get(key)).isEqualTo("value");
@@ -129,7 +129,7 @@ class LeasesInClusterTest {
                 cluster.pass(1_000);
                 var next = cluster.leader();
                 if (next != old) {
-                    next.engine().renew(7, new Kept<>());
+                    next.engine().leaseRouter().renew(7, new Kept<>());
                 }
             }
             assertThat(has(cluster.leader(), 7)).isTrue();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ReconfigurationInClusterTest {
     private static Kept<ConfChangeResult> change(InMemoryCluster.One at, LongFunction<ConfChange> change) {
         var answer = new Kept<ConfChangeResult>();
-        at.engine().reconfigure(change, answer);
+        at.engine().proposer().reconfigure(change, answer);
         return answer;
     }
 

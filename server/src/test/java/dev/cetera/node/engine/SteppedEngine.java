@@ -203,7 +203,7 @@ public final class SteppedEngine implements AutoCloseable {
 
     public Kept<Outcome<? extends Message>> propose(InternalRaftRequest.Builder request) {
         var kept = new Kept<Outcome<? extends Message>>();
-        engine.propose(request, kept);
+        engine.proposer().propose(request, kept);
         return kept;
     }
 

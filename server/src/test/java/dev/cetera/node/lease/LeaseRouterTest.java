@@ -31,9 +31,9 @@ class LeaseRouterTest {
     private static InMemoryCluster withLease() throws Exception {
         var cluster = InMemoryCluster.started("a", "b", "c");
         var granted = new Kept<dev.cetera.mvcc.Outcome<? extends com.google.protobuf.Message>>();
-        cluster.leader().engine().propose(SteppedEngine.grant(LEASE, TTL), granted);
+        cluster.leader().engine().proposer().propose(SteppedEngine.grant(LEASE, TTL), granted);
         cluster.settle();
-        cluster.leader().engine().propose(SteppedEngine.put("key", "value", LEASE), granted);
+        cluster.leader().engine().proposer().propose(SteppedEngine.put("key", "value", LEASE), granted);
         cluster.settle();
         assertThat(granted.values).hasSize(2);
         return cluster;
@@ -45,14 +45,14 @@ class LeaseRouterTest {
 
     private static Kept<Long> renew(InMemoryCluster.One one, long lease) {
         var kept = new Kept<Long>();
-        one.engine().renew(lease, kept);
+        one.engine().leaseRouter().renew(lease, kept);
         return kept;
     }
 
     private static Kept<LeaseTimeToLiveResponse> timeToLive(InMemoryCluster.One one, long lease) {
         var kept = new Kept<LeaseTimeToLiveResponse>();
         one.engine()
-                .timeToLive(
+                .leaseRouter().timeToLive(
                         LeaseTimeToLiveRequest.newBuilder()
                                 .setID(lease)
                                 .setKeys(true)

@@ -303,7 +303,7 @@ class LinearizableReadsTest {
             assertThat(first.linearize().values).hasSize(1);
             var added = new Kept<ConfChangeResult>();
             var other = dev.cetera.cluster.Member.of(77, List.of("http://b:2380"), "");
-            first.engine().reconfigure(id -> dev.cetera.cluster.Members.add(id, other), added);
+            first.engine().proposer().reconfigure(id -> dev.cetera.cluster.Members.add(id, other), added);
             cluster.settle();
             assertThat(added.values).hasSize(1);
             var read = first.linearize();

@@ -376,9 +376,9 @@ class AuthInClusterTest {
     @Test
     void leasesEndWhileEverybodyIsAsked() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            cluster.leader().engine().propose(SteppedEngine.grant(7, 5), new Kept<>());
+            cluster.leader().engine().proposer().propose(SteppedEngine.grant(7, 5), new Kept<>());
             cluster.settle();
-            cluster.leader().engine().propose(SteppedEngine.put("key", "value", 7), new Kept<>());
+            cluster.leader().engine().proposer().propose(SteppedEngine.put("key", "value", 7), new Kept<>());
             cluster.settle();
             enable(cluster);
             assertThat(cluster.leader().get("key")).isEqualTo("value");
