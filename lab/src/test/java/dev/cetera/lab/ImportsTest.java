@@ -1,217 +1,112 @@
 package dev.cetera.lab;
 
-import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Which package may know which. Between modules Maven holds the direction; this holds it inside of them.
+/// Enforces one-way imports between packages. Maven does the same between modules.
 class ImportsTest {
-    /// To every package of the server side, all that it may name of ours. A name with a capital allows that
-    /// class alone, a package allows what lies below it too.
-    private static final Map<String, Set<String>> MAY_KNOW = Map.ofEntries(
-            entry("raft", Set.of()),
-            entry("api", Set.of()),
-            entry("testkit", Set.of()),
-            entry("disk", Set.of()),
-            entry("bolt", Set.of("disk")),
-            entry("client", Set.of("api")),
-            entry(
-                    "ctl",
-                    Set.of(
-                            "api", "bolt", "client", "cluster", "disk", "entry", "raft", "raftpb", "schema", "snap",
-                            "v2", "wal")),
-            entry("raftpb", Set.of("raft")),
-            entry("wal", Set.of("disk", "raft", "raftpb")),
-            entry("snap", Set.of("disk", "raft", "raftpb")),
-            entry("schema", Set.of("bolt", "disk")),
-            entry("mvcc", Set.of("api.Refusal", "bolt", "disk", "schema")),
-            entry("watch", Set.of("mvcc", "schema")),
-            entry("lease", Set.of("api")),
-            entry("auth", Set.of("api")),
-            entry("entry", Set.of("api", "auth.GoText")),
-            entry("v2", Set.of("api")),
-            entry("cluster", Set.of("api", "raft", "v2")),
-            entry(
-                    "apply",
-                    Set.of(
-                            "api", "auth", "cluster", "disk", "entry", "lease", "mvcc", "raft", "raftpb", "schema",
-                            "v2")),
-            entry("token", Set.of("auth.Sessions", "tls.PrivateKeys")),
-            entry("config", Set.of()),
-            entry("compactor", Set.of("config")),
-            entry("logs", Set.of()),
-            entry("metrics", Set.of("config.Release")),
-            entry("tls", Set.of("config.Config", "logs")),
-            entry(
-                    "node",
-                    Set.of(
-                            "api",
-                            "apply",
-                            "auth",
-                            "bolt.Shrinking",
-                            "cluster",
-                            "compactor",
-                            "config.Clustering",
-                            "config.GoDuration",
-                            "config.Release",
-                            "config.Retention",
-                            "disk",
-                            "entry",
-                            "lease",
-                            "logs",
-                            "mvcc",
-                            "raft",
-                            "raftpb",
-                            "schema",
-                            "snap",
-                            "token",
-                            "v2",
-                            "wal")),
-            entry(
-                    "rpc",
-                    Set.of(
-                            "api",
-                            "apply.Room",
-                            "config.GoDuration",
-                            "config.Release",
-                            "logs",
-                            "metrics",
-                            "mvcc.Changes",
-                            "mvcc.Feed",
-                            "mvcc.Store",
-                            "node.Answer",
-                            "node.Caller",
-                            "node.LongAnswer",
-                            "node.Node",
-                            "node.RangeAnswer",
-                            "node.RequestText",
-                            "node.Rest",
-                            "node.RoundThread",
-                            "node.SnapshotSource",
-                            "node.Time",
-                            "schema.KeyValue",
-                            "tls.CommonName",
-                            "watch")),
-            entry(
-                    "http",
-                    Set.of(
-                            "api",
-                            "cluster.Member",
-                            "config",
-                            "logs",
-                            "metrics",
-                            "node.Answer",
-                            "node.Node",
-                            "node.Round",
-                            "rpc.Heeded",
-                            "rpc.Outlet",
-                            "rpc.RpcLimits",
-                            "rpc.WholeMessage",
-                            "rpc.Wire",
-                            "tls")),
-            entry(
-                    "peer",
-                    Set.of(
-                            "api",
-                            "cluster",
-                            "config.GoDuration",
-                            "config.Release",
-                            "http.AnswerParts",
-                            "http.Transport",
-                            "logs",
-                            "metrics",
-                            "node.Inbound",
-                            "node.Link",
-                            "node.OutgoingSnapshot",
-                            "node.PeerException",
-                            "node.Peers",
-                            "node.SnapshotSource",
-                            "node.Time",
-                            "raft",
-                            "raftpb",
-                            "tls")),
-            entry("gateway", Set.of("api", "apply.Room", "rpc.LocalCalls")),
-            entry("concurrency", Set.of("api", "rpc.LocalCalls")),
-            entry("rehearsal", Set.of("api")),
-            entry(
-                    "embed",
-                    Set.of(
-                            "bolt.Shrinking",
-                            "concurrency",
-                            "config",
-                            "disk",
-                            "gateway",
-                            "http",
-                            "logs",
-                            "metrics",
-                            "mvcc",
-                            "node",
-                            "peer",
-                            "rpc",
-                            "tls",
-                            "token",
-                            "watch")));
+    /// Every package of the main sources. A package may import only those that come before it.
+    private static final List<String> ORDER = List.of("""
+            testkit api golang version raft
+            disk bolt raftpb wal snap
+            schema mvcc watch lease auth entry v2 cluster apply
+            client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
+            client.ordering
+            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session
+            ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
+            ctl.command ctl
+            config logs metrics tls token loop
+            node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
+            node.request node.runtime
+            rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
+            net http http.ops http.json http2 listener
+            peer.codec peer.client peer.api peer.rafthttp
+            training embed
+            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz lab.load
+            lab.micro lab.mutation lab
+            """.strip().split("\\s+", -1));
 
-    private static final Pattern NAMED = Pattern.compile("\\bdev\\.cetera\\.([a-z0-9]+(?:\\.\\w+)*)");
+    /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of
+    /// importing packages, and a pattern of the packages that they must not import.
+    private static final Map<String, String> FORBIDDEN = Map.of(
+            // The file formats do not know each other.
+            "wal|snap", "bolt|wal",
+            "raftpb", "disk|bolt",
+            // Only apply coordinates the parts of the state machine, and watchers are outside of it.
+            "lease|auth|entry|v2|cluster", "schema|mvcc|watch|lease|disk|bolt",
+            "apply|node(\\..*)?", "watch",
+            // Front ends use the contracts of a node and never its implementation, so that a fake can test them.
+            "(rpc|net|http|http2|listener)(\\..*)?", "node\\..*|raft|wal|snap|bolt|disk",
+            "peer\\..*", "node\\.(?!spi).*|apply|wal|snap|bolt|disk",
+            // These are clients of the member's own services.
+            "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
+            // Leaves of the server.
+            "config|logs", "(?!golang|version).*",
+            "loop|tls|metrics", "(?!golang|version|config|logs).*");
 
-    @Test
-    void everyPackageKnowsOnlyWhatItMay() throws IOException {
-        var strays = new TreeSet<String>();
-        var seen = new TreeSet<String>();
-        for (var file : sources()) {
-            var path = file.toString().replace('\\', '/');
-            var own = path.substring(path.indexOf("/dev/cetera/") + "/dev/cetera/".length());
-            var name = own.substring(0, own.indexOf('/'));
-            if (name.equals("lab")) {
-                continue; // the laboratory looks at everything
-            }
-            seen.add(name);
-            var allowed = MAY_KNOW.getOrDefault(name, Set.of());
-            var named = NAMED.matcher(withoutComments(Files.readString(file)));
-            while (named.find()) {
-                var other = named.group(1);
-                boolean itself = other.equals(name) || other.startsWith(name + ".");
-                if (!itself && allowed.stream().noneMatch(may -> (other + ".").startsWith(may + "."))) {
-                    strays.add(own + " knows " + other);
-                }
-            }
-        }
-        assertThat(strays).isEmpty();
-        assertThat(seen).isEqualTo(new TreeSet<>(MAY_KNOW.keySet()));
-    }
+    private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 
-    private static String withoutComments(String source) {
-        return source.replaceAll("(?m)^\\s*//.*$", "");
-    }
+    /// The packages that each package refers to, outside of comments and string literals.
+    private static final Map<String, Set<String>> IMPORTS = new TreeMap<>();
 
-    private static List<Path> sources() throws IOException {
-        var root = Path.of("").toAbsolutePath();
-        while (!Files.isDirectory(root.resolve("raft"))) {
-            root = Objects.requireNonNull(root.getParent(), "not in the repository");
-        }
-        var found = new ArrayList<Path>();
-        try (var modules = Files.newDirectoryStream(root, Files::isDirectory)) {
+    @BeforeAll
+    static void readSources() throws IOException {
+        try (var modules = Files.newDirectoryStream(Path.of(".."), Files::isDirectory)) {
             for (var module : modules) {
                 var sources = module.resolve("src/main/java/dev/cetera");
                 if (Files.isDirectory(sources)) {
                     try (var files = Files.walk(sources)) {
-                        files.filter(file -> file.toString().endsWith(".java")).forEach(found::add);
+                        for (var file : files.filter(Files::isRegularFile).toList()) {
+                            read(sources.relativize(file.getParent()).toString().replace('/', '.'), file);
+                        }
                     }
                 }
             }
         }
-        assertThat(found).hasSizeGreaterThan(200);
-        return found;
+    }
+
+    private static void read(String name, Path file) throws IOException {
+        var imports = IMPORTS.computeIfAbsent(name, _ -> new TreeSet<>());
+        var code = Files.readString(file).replaceAll("(?m)^\\s*//.*$|\"dev\\.cetera[^\"]*\"", "");
+        for (var found = REFERENCE.matcher(code); found.find(); ) {
+            var other = found.group(1).replaceAll("\\.$", "").replaceAll("^api\\..*", "api");
+            if (!other.equals(name)) {
+                imports.add(other);
+            }
+        }
+    }
+
+    @Test
+    void everyPackageHasAPlaceInTheOrder() {
+        assertThat(IMPORTS.keySet()).containsExactlyInAnyOrderElementsOf(ORDER);
+    }
+
+    @Test
+    void importsPointOneWay() {
+        IMPORTS.forEach((name, imports) -> assertThat(imports)
+                .as("imports of %s", name)
+                .allMatch(other -> ORDER.indexOf(other) < ORDER.indexOf(name), "comes earlier"));
+    }
+
+    @Test
+    void independentPartsDoNotImportEachOther() {
+        FORBIDDEN.forEach((importers, forbidden) -> {
+            var matching = IMPORTS.keySet().stream().filter(name -> name.matches(importers)).toList();
+            assertThat(matching).as(importers).isNotEmpty();
+            for (var name : matching) {
+                assertThat(IMPORTS.get(name)).as("imports of %s", name).noneMatch(other -> other.matches(forbidden));
+            }
+        });
     }
 }
