@@ -1,13 +1,7 @@
 package dev.cetera.node.engine;
 
-import dev.cetera.node.lease.LeaseRouter;
-import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
-import dev.cetera.api.etcdserverpb.InternalRaftRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
-import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
 import dev.cetera.disk.Disk;
@@ -16,7 +10,6 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.ChangeListener;
-import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
@@ -24,7 +17,7 @@ import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
 import dev.cetera.node.bootstrap.Bootstrap;
-import dev.cetera.node.raft.ConfChangeResult;
+import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.raft.DiskStallStepDown;
 import dev.cetera.node.raft.InboundMessageFilter;
 import dev.cetera.node.raft.InitialTickAdvance;
@@ -48,7 +41,6 @@ import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.BackgroundTasks;
-import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Raft;
@@ -63,7 +55,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
 
 /// A member's four loops, wired together but without threads. The owner either starts the loops and a clock
 /// ([dev.cetera.node.runtime.MemberRuntime]) or steps them in an order of its choice (the simulator). Time-driven work

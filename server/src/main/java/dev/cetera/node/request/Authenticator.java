@@ -124,20 +124,21 @@ final class Authenticator {
         var logged = InternalAuthenticateRequest.newBuilder()
                 .setName(request.getName())
                 .setSimpleToken(newToken.logged());
-        engine.proposer().propose(
-                InternalRaftRequest.newBuilder().setAuthenticate(logged),
-                AuthInfo.NOBODY,
-                Callback.onTheWayTo(callback, outcome -> {
-                    switch (outcome) {
-                        case Outcome.Done<? extends Message>(var response) -> {
-                            var token = newToken.signed().isEmpty()
-                                    ? ((AuthenticateResponse) response).getToken()
-                                    : newToken.signed();
-                            give(request, under, token, tries, callback);
-                        }
-                        case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
-                    }
-                }));
+        engine.proposer()
+                .propose(
+                        InternalRaftRequest.newBuilder().setAuthenticate(logged),
+                        AuthInfo.NOBODY,
+                        Callback.onTheWayTo(callback, outcome -> {
+                            switch (outcome) {
+                                case Outcome.Done<? extends Message>(var response) -> {
+                                    var token = newToken.signed().isEmpty()
+                                            ? ((AuthenticateResponse) response).getToken()
+                                            : newToken.signed();
+                                    give(request, under, token, tries, callback);
+                                }
+                                case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
+                            }
+                        }));
     }
 
     /// The password may have been another one's by the time the log said yes.

@@ -88,11 +88,13 @@ final class LeaseRequests {
                 .setID(leaseId)
                 .setHeader(ResponseHeader.newBuilder()
                         .setRevision(engine.machine().store().view().revision()));
-        engine.leaseRouter().renew(
-                leaseId,
-                Callback.onTheWayTo(
-                        callback,
-                        seconds -> callback.done(response.setTTL(seconds).build())));
+        engine.leaseRouter()
+                .renew(
+                        leaseId,
+                        Callback.onTheWayTo(
+                                callback,
+                                seconds ->
+                                        callback.done(response.setTTL(seconds).build())));
     }
 
     /// The keys are looked at when they are known, which only the leader may do.
@@ -101,7 +103,11 @@ final class LeaseRequests {
                 callback,
                 response -> requests.enter(
                         authorizer, needs -> needs.leasedKeys(keys(response)), callback, _ -> callback.done(response)));
-        requests.enter(authorizer, Authorization::somebody, callback, _ -> engine.leaseRouter().timeToLive(request, known));
+        requests.enter(
+                authorizer,
+                Authorization::somebody,
+                callback,
+                _ -> engine.leaseRouter().timeToLive(request, known));
     }
 
     private static List<byte[]> keys(LeaseTimeToLiveResponse response) {

@@ -96,7 +96,8 @@ public final class LocalNode implements Node {
             BlockingExecutor keyHashes) {
         var requests = new RaftRequests(engine);
         this.engine = engine;
-        this.handlers = new Handlers(requests,
+        this.handlers = new Handlers(
+                requests,
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
                 new KeyRequests(engine.machine(), requests, work, engine.time(), engine.meters()),
                 new LeaseRequests(engine, requests, work),
@@ -226,7 +227,8 @@ public final class LocalNode implements Node {
 
     @Override
     public void put(PutRequest request, Callback<PutResponse> callback) {
-        handlers.proposals().propose(authorizer, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, callback);
+        handlers.proposals()
+                .propose(authorizer, InternalRaftRequest.newBuilder().setPut(request), PutResponse.class, callback);
     }
 
     @Override

@@ -54,7 +54,11 @@ final class RaftRequests {
     /// Proposes a change of the membership, if the caller may. The log does not even say who wants it, so nobody
     /// would notice later that a right was taken back.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        enterUpToDate(authorizer, Authorization::root, callback, _ -> engine.proposer().reconfigure(change, callback));
+        enterUpToDate(
+                authorizer,
+                Authorization::root,
+                callback,
+                _ -> engine.proposer().reconfigure(change, callback));
     }
 
     /// @param authSnapshot under which the caller may make the request

@@ -302,7 +302,9 @@ class BootstrapInClusterTest {
             cluster.untilLed();
             // Is in the log all the same.
             var refused = new Kept<ConfChangeResult>();
-            alone.engine().proposer().reconfigure(id -> Members.add(id, Member.of(7, List.of(alone.peerUrl), "")), refused);
+            alone.engine()
+                    .proposer()
+                    .reconfigure(id -> Members.add(id, Member.of(7, List.of(alone.peerUrl), "")), refused);
             cluster.pass(1_000);
             assertThat(refused.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.PEER_URL_EXISTS));
             var put = alone.put("key", "value");

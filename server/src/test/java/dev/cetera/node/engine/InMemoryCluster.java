@@ -526,7 +526,9 @@ public final class InMemoryCluster implements AutoCloseable {
             var one = reachable(leader);
             return one == null
                     ? nobody()
-                    : answered(one, callback -> callback.done(one.engine().leaseRouter().timeToLiveHere(request)));
+                    : answered(
+                            one,
+                            callback -> callback.done(one.engine().leaseRouter().timeToLiveHere(request)));
         }
 
         private @Nullable One reachable(dev.cetera.cluster.Member member) {

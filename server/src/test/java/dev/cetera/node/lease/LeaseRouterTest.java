@@ -52,7 +52,8 @@ class LeaseRouterTest {
     private static Kept<LeaseTimeToLiveResponse> timeToLive(InMemoryCluster.One one, long lease) {
         var kept = new Kept<LeaseTimeToLiveResponse>();
         one.engine()
-                .leaseRouter().timeToLive(
+                .leaseRouter()
+                .timeToLive(
                         LeaseTimeToLiveRequest.newBuilder()
                                 .setID(lease)
                                 .setKeys(true)

@@ -1,0 +1,74 @@
+package dev.cetera.lab.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PausesInteropTest {
+    private static final List<String> WORKS = List.of(
+            "nothing",
+            "watcher catches up",
+            "snapshot",
+            "defragment",
+            "the old file goes",
+            "compaction",
+            "the file shrinks",
+            "3 full lists",
+            "40 clients put",
+            "30 watchers",
+            "20 silent clients",
+            "10 slow clients");
+
+    @Test
+    void everyWorkHasARowWithWhatProbesMetMeanwhile(@TempDir Path dir) {
+        var told = Commands.run(
+                new Pauses(Commands.contenders()),
+                "--dir=" + dir,
+                "--keys=300",
+                "--history=2000",
+                "--lists=3",
+                "--least=0.2",
+                "--warm-up=0",
+                "--crowds",
+                "--clients=40",
+                "--watchers=30",
+                "--sockets=20",
+                "--slow=10");
+        assertThat(told.code()).isZero();
+        List<String> rows = told.out().lines().skip(2).toList();
+        assertThat(rows.stream().map(row -> row.substring(0, 20).strip())).containsExactlyElementsOf(WORKS);
+        assertThat(rows).allSatisfy(row -> {
+            var cells = Commands.numbers(row.substring(31));
+            assertThat(cells).hasSize(11);
+            assertRisesWithinAMinute(cells.subList(1, 5));
+            assertRisesWithinAMinute(cells.subList(5, 9));
+            assertThat(cells.get(9)).as("peak MB").isBetween(20.0, 20_000.0);
+            assertThat(cells.get(10)).as("file MB").isBetween(0.0, 200.0);
+        });
+    }
+
+    @Test
+    void aFollowerThatCatchesUpHasARow(@TempDir Path dir) {
+        var told = Commands.run(
+                new Pauses(Commands.contenders()),
+                "--dir=" + dir,
+                "--keys=300",
+                "--history=500",
+                "--least=0.2",
+                "--warm-up=0",
+                "--follower");
+        assertThat(told.code()).isZero();
+        assertThat(told.out().lines().skip(2).map(row -> row.substring(0, 20).strip()))
+                .containsExactly("nothing", "follower catches up");
+    }
+
+    /// Percentiles of what probes met, in milliseconds, and the longest: there were some.
+    private static void assertRisesWithinAMinute(List<Double> percentiles) {
+        assertThat(percentiles).isSorted();
+        assertThat(percentiles.getFirst()).isPositive();
+        assertThat(percentiles.getLast()).isLessThan(60_000);
+    }
+}

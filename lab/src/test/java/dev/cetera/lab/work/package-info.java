@@ -1,5 +1,0 @@
-/// Tests of the randomized clients against in-memory fake members.
-@NullMarked
-package dev.cetera.lab.work;
-
-import org.jspecify.annotations.NullMarked;

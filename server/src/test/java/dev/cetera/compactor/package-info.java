@@ -1,4 +1,0 @@
-@NullMarked
-package dev.cetera.compactor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests.
-@NullMarked
-package dev.cetera.concurrency;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests.
-@NullMarked
-package dev.cetera.gateway;
-
-import org.jspecify.annotations.NullMarked;

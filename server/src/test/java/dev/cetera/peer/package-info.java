@@ -1,4 +1,0 @@
-@NullMarked
-package dev.cetera.peer;
-
-import org.jspecify.annotations.NullMarked;
