@@ -102,7 +102,9 @@ class ImportsTest {
     @Test
     void independentPartsDoNotImportEachOther() {
         FORBIDDEN.forEach((importers, forbidden) -> {
-            var matching = IMPORTS.keySet().stream().filter(name -> name.matches(importers)).toList();
+            var matching = IMPORTS.keySet().stream()
+                    .filter(name -> name.matches(importers))
+                    .toList();
             assertThat(matching).as(importers).isNotEmpty();
             for (var name : matching) {
                 assertThat(IMPORTS.get(name)).as("imports of %s", name).noneMatch(other -> other.matches(forbidden));

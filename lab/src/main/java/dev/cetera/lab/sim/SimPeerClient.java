@@ -119,7 +119,10 @@ final class SimPeerClient implements PeerClient {
         return ask(
                 leader.peerUrls().getFirst(),
                 (asked, answer) -> asked.engine()
-                        .caughtUp(to(answer, _ -> answer.complete(asked.engine().leaseRouter().timeToLiveHere(request)))));
+                        .caughtUp(to(
+                                answer,
+                                _ -> answer.complete(
+                                        asked.engine().leaseRouter().timeToLiveHere(request)))));
     }
 
     @Override

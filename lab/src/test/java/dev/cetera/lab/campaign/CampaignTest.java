@@ -6,12 +6,14 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// A short campaign; `bin/lab campaign --minutes N` is the long one. Only promises are asserted: a busy
 /// machine may take its time.
+@Tag("interop")
 class CampaignTest {
     /// Begins with a crash loop of a single member, and with a snapshot that is broken off among three.
     private static final long SEED = 18;

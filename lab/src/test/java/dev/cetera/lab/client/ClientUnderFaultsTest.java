@@ -28,11 +28,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Members are killed, hung and started again under watches, leases and locks: nothing is lost, nothing comes
 /// twice, and no lock is held by two.
+@Tag("interop")
 class ClientUnderFaultsTest {
     private static final Duration SOON = Duration.ofSeconds(90);
     /// Less than the 7 s after which a member gives up what was lost with a leader: whoever calls here copes with

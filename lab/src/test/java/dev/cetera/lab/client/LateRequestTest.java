@@ -20,10 +20,12 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A request that was given up is carried out when nobody waits for it any more.
+@Tag("interop")
 class LateRequestTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 

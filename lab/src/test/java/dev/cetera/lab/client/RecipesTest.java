@@ -55,10 +55,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The client's parts and what is made of them, on one member of ours.
+@Tag("interop")
 class RecipesTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final Duration TTL = Duration.ofSeconds(10);

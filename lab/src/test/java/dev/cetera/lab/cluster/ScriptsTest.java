@@ -23,7 +23,7 @@ class ScriptsTest {
     @BeforeEach
     void aModuleThatWasBuilt() throws IOException {
         Files.createDirectories(root.resolve("bin"));
-        for (var script : new String[] {"bin/lib.sh", "bin/jvm.sh"}) {
+        for (var script : new String[] {"bin/lib.sh", "bin/jvm.sh", "bin/install.sh"}) {
             Files.copy(Program.repository().resolve(script), root.resolve(script));
         }
         for (var file : new String[] {"pom.xml", "server/pom.xml", "server/src/main/A.java", "server/target/.built"}) {
@@ -108,6 +108,33 @@ class ScriptsTest {
                 find_jdk
                 [ "$JAVA_HOME" = "$root/jdk" ]
                 """)).isEqualTo("exit 0");
+    }
+
+    @Test
+    void aMissingJdkIsInstalledFromCondaForgeWhenAptHasNone() throws Exception {
+        assertThat(run("""
+                need_jdk=99 cache_dir=$root/cache
+                apt-get() { [ "$1" = update ]; }
+                micromamba() {
+                  [ "${*: -3}" = "-c conda-forge openjdk=99" ]
+                  mkdir -p "$5/lib/jvm/bin"
+                  install /dev/null "$5/lib/jvm/bin/javac"
+                  echo 'JAVA_VERSION="99"' >"$5/lib/jvm/release"
+                }
+                find_jdk
+                [ "$JAVA_HOME" = "$root/cache/jdk-99/lib/jvm" ]
+                """)).endsWith("exit 0");
+    }
+
+    @Test
+    void aJdkThatCannotBeInstalledIsNamed() throws Exception {
+        assertThat(run("""
+                need_jdk=99 cache_dir=$root/cache
+                apt-get() { false; }
+                micromamba() { mkdir -p "$5" && false; }
+                find_jdk
+                """)).contains("Cetera needs a JDK 99").endsWith("exit 1");
+        assertThat(root.resolve("cache/jdk-99")).doesNotExist();
     }
 
     private boolean isUpToDate(String folder) throws IOException, InterruptedException {

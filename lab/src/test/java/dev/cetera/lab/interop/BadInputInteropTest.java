@@ -34,11 +34,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Requests that no proper client sends: each gets etcd's code and words, changes nothing, and leaves a member
 /// that goes on and starts again.
+@Tag("interop")
 class BadInputInteropTest {
     private static final String FUTURE = "OUT_OF_RANGE: etcdserver: mvcc: required revision is a future revision";
     private static final String COMPACTED = "OUT_OF_RANGE: etcdserver: mvcc: required revision has been compacted";

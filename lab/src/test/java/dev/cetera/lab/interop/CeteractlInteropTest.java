@@ -22,12 +22,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The same command lines given to etcdctl and to ceteractl, in every format: standard output, standard error
 /// and exit code are the same. Debian's etcdctl is a 3.4 and ceteractl a 3.3, so some are known to differ: the
 /// whole list is here, and what is on it must differ.
+@Tag("interop")
 class CeteractlInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final List<String> FORMATS = List.of("", "json", "table", "fields", "protobuf");

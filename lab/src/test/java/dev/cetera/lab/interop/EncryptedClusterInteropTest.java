@@ -13,11 +13,13 @@ import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Wish;
 import java.nio.file.Files;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Members that speak TLS alone to each other, and demand each other's certificates: a newcomer of another
 /// kind than the leader's is brought up to date by a snapshot, leads, and comes back after it was killed.
+@Tag("interop")
 class EncryptedClusterInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();

@@ -13,10 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What somebody types in the first five minutes, and what etcdctl says when the server refuses.
+@Tag("interop")
 class EtcdctlInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// A real etcd 3.4 raises the cluster's version to 3.4 as soon as it leads, and closes the way back: what ours
 /// goes on with here was left by itself, or by etcd 3.2 and 3.3.
+@Tag("interop")
 class HandOverInteropTest {
     private static final int PUTS = 30_000;
     private static final int KEYS = 2_000;

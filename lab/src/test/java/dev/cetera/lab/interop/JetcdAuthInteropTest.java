@@ -24,10 +24,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// jetcd with a user's name and password, whose tokens end under it.
+@Tag("interop")
 class JetcdAuthInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 

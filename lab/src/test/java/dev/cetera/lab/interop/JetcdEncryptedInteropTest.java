@@ -24,10 +24,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// jetcd by TLS, with certificates on both sides, right and wrong ones.
+@Tag("interop")
 class JetcdEncryptedInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final ByteSequence KEY = bytes("k");

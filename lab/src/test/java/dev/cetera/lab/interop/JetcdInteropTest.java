@@ -39,10 +39,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The JVM's best known etcd client, with every option that it offers.
+@Tag("interop")
 class JetcdInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 

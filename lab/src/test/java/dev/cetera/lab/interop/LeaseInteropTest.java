@@ -24,11 +24,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Leases belong to the cluster: no change of leaders loses one or ends one early, and one that nobody renews
 /// ends all the same.
+@Tag("interop")
 class LeaseInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();

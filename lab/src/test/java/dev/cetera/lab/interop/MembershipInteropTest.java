@@ -10,10 +10,12 @@ import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Members come, go and change hands while the cluster is written to.
+@Tag("interop")
 class MembershipInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();

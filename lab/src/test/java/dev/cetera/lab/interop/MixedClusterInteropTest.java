@@ -10,11 +10,13 @@ import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Ours and real etcds as members of one cluster, written to and watched all the time: each of them leads,
 /// each of them is killed, and no promise is broken.
+@Tag("interop")
 class MixedClusterInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();

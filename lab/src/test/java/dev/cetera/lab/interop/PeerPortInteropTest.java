@@ -34,6 +34,7 @@ import org.assertj.core.api.junit.jupiter.SoftAssertionsExtension;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// What may come in on the peer port and shouldn't. It is refused, said once, and changes nothing: not the
 /// term, not the leader, not the members, not a key; and nobody stops.
 @ExtendWith(SoftAssertionsExtension.class)
+@Tag("interop")
 class PeerPortInteropTest {
     private static final Duration CALL = Duration.ofSeconds(10);
     private static final int AGAIN = 30;

@@ -9,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A cluster is lost, and a new one is made of its backup, as etcd's guide to disaster recovery has it.
+@Tag("interop")
 class RestoreInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();

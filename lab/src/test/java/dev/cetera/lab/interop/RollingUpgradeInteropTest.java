@@ -13,12 +13,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A cluster under constant writes whose processes are replaced one by one, as etcd's upgrade guide has it:
 /// ours by the etcd 3.4 of the path, and every etcd of 3.2 or 3.3 that `CETERA_ETCD_BINARIES` names by ours.
+@Tag("interop")
 class RollingUpgradeInteropTest {
     /// Shows that the service went on, however busy the machine is. That leadership is handed over, the logs tell.
     private static final long LONGEST_GAP_NANOS = 10_000_000_000L;

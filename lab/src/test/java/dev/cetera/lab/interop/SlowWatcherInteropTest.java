@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// The bounds are wide, for the machine may be busy; what they catch is a put that waits for a watcher to
 /// catch up, which takes seconds, and events kept for those who don't read them, which is gigabytes.
+@Tag("interop")
 class SlowWatcherInteropTest {
     private static final long MAX_PUT_NANOS = 2_000_000_000;
     private static final long MAX_RESIDENT_BYTES = 1_600_000_000;

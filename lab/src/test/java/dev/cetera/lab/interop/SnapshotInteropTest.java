@@ -15,10 +15,12 @@ import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A member was away for so long that the leader no longer has the entries that it missed: it gets a snapshot.
+@Tag("interop")
 class SnapshotInteropTest {
     private static final Program OURS = Program.underTest();
     private static final Program ETCD = Program.etcd();

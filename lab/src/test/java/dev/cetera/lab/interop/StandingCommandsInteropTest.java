@@ -20,11 +20,13 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The commands that run until they are stopped: ceteractl and Debian's etcdctl stand side by side on one
 /// member, print and copy the same, and end alike.
+@Tag("interop")
 class StandingCommandsInteropTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final long LIMIT_SECONDS = 60;

@@ -6,15 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A quick look, in every build, at how Cetera does beside etcd: seconds on a machine with other things to do,
-/// a member that has just started. The numbers are told, not judged; that there are some is.
+/// `bin/lab bench` drives Cetera and etcd with the same load. The figures are not judged; that there are some is.
+@Tag("interop")
 class BesideEtcdInteropTest {
-    /// `bin/test` shows this at its end.
-    private static final Path TOLD = Path.of("target", "beside-etcd.txt");
-
     private static final List<String> WORKLOADS = List.of("put", "range-linearizable", "txn");
 
     @Test
@@ -32,7 +30,6 @@ class BesideEtcdInteropTest {
                 "--csv=" + csv));
         var told = Commands.run(new Bench(Commands.contenders()), arguments.toArray(String[]::new));
         assertThat(told.code()).as(told.out() + told.err()).isZero();
-        Files.writeString(TOLD, told.out());
 
         List<String[]> rows = Files.readAllLines(csv).stream()
                 .skip(1)

@@ -7,11 +7,13 @@ import dev.cetera.lab.cluster.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /// Every workload on a real member: each is served, without errors.
+@Tag("interop")
 class LoadInteropTest {
     @Test
     void everyWorkloadIsServedWithoutErrors(@TempDir Path dir) throws Exception {

@@ -1,6 +1,7 @@
 package dev.cetera.lab.mutation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -15,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -59,8 +61,18 @@ class MutationsTest {
         assertThat(Trial.unchanged(3, 3).complaint()).isNull();
     }
 
+    @Test
+    @Tag("long")
+    void everyMutationCompiles() {
+        Mutations.all().parallelStream()
+                .forEach(mutation -> assertThatCode(() -> Mutant.of(mutation.edits()))
+                        .as(mutation.name())
+                        .doesNotThrowAnyException());
+    }
+
     /// The whole list takes longer: `bin/lab mutations`.
     @TestFactory
+    @Tag("long")
     Stream<DynamicTest> whatOnceWasWrongWithEtcdIsNoticed() {
         return Mutations.in(Mutations.HISTORIC).stream()
                 .map(mutation -> dynamicTest(mutation.name(), () -> {

@@ -19,11 +19,13 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Runs the randomized workload against real Cetera and etcd members. They must accept all requests as well formed
 /// (except the deliberately invalid transactions), respond to all of them, and keep their guarantees.
+@Tag("interop")
 class WorkloadInteropTest {
     private static final Duration LENGTH = Duration.ofSeconds(5);
 

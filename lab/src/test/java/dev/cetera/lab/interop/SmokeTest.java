@@ -1,0 +1,40 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The one test with foreign programs that runs without `--interop`: `bin/cetera`, Debian's etcd and etcdctl together.
+class SmokeTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void ceteraLeadsAndFollowsEtcdAndRejoinsAfterKillNine() throws Exception {
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        cluster.start(List.of(Program.underTest(), Program.etcd(), Program.etcd()));
+        var cetera = cluster.member(0);
+        var etcd = cluster.member(1);
+        var throughCetera = new Etcdctl(cetera, evidence.directory());
+        var throughEtcd = new Etcdctl(etcd, evidence.directory());
+
+        cluster.moveLeader(cetera);
+        throughEtcd.ok("put", "a", "1");
+        assertThat(throughCetera.ok("get", "a", "--print-value-only").strip()).isEqualTo("1");
+
+        cluster.moveLeader(etcd);
+        throughCetera.ok("put", "b", "2");
+        cetera.kill();
+        throughEtcd.ok("put", "c", "3");
+        cetera.start(cetera.program());
+
+        assertThat(throughCetera.ok("get", "", "--prefix", "--print-value-only").lines())
+                .containsExactly("1", "2", "3");
+        cluster.awaitSame();
+    }
+}
