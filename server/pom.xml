@@ -25,10 +25,6 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-util</artifactId>
-    </dependency>
     <!-- Tells clients what is served. -->
     <dependency>
       <groupId>io.grpc</groupId>

@@ -1,15 +1,21 @@
 package dev.cetera.http2;
 
 import io.grpc.HandlerRegistry;
-import io.grpc.util.MutableHandlerRegistry;
+import io.grpc.ServerMethodDefinition;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// The gRPC services of a listener, as needed by calls that bypass grpc-java. Immutable.
 ///
 /// @param received counts the bytes of requests
 /// @param answered counts the bytes of responses
 public record DirectServices(HandlerRegistry services, LongConsumer received, LongConsumer answered) {
-    public static final DirectServices NONE = uncounted(new MutableHandlerRegistry());
+    public static final DirectServices NONE = uncounted(new HandlerRegistry() {
+        @Override
+        public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
+            return null;
+        }
+    });
 
     public static DirectServices uncounted(HandlerRegistry services) {
         return new DirectServices(services, _ -> {}, _ -> {});
