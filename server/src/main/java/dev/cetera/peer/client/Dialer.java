@@ -16,7 +16,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
@@ -64,11 +63,10 @@ public final class Dialer {
     /// @param setup builds its pipeline, anew for each address that is tried
     public Future<Channel> dial(EventLoop loop, PeerUrl url, Consumer<Channel> setup) {
         Promise<Channel> opened = loop.newPromise();
-        byte[] literal = NetUtil.createByteArrayFromIpAddressString(url.host());
         if (url.isSocketFile()) {
             connect(loop, url, new ArrayDeque<>(List.of(eventLoops.file(url.address()))), setup, opened);
-        } else if (literal != null) {
-            connect(loop, url, addresses(literal, url.port()), setup, opened);
+        } else if (NetUtil.isValidIpV4Address(url.host()) || NetUtil.isValidIpV6Address(url.host())) {
+            connect(loop, url, new ArrayDeque<>(List.of(new InetSocketAddress(url.host(), url.port()))), setup, opened);
         } else {
             try {
                 lookups.execute(() -> lookUp(loop, url, setup, opened));
@@ -79,20 +77,15 @@ public final class Dialer {
         return opened;
     }
 
-    private static Queue<SocketAddress> addresses(byte[] literal, int port) {
-        try {
-            return new ArrayDeque<>(List.of(new InetSocketAddress(InetAddress.getByAddress(literal), port)));
-        } catch (UnknownHostException wrongLength) {
-            throw new IllegalStateException("an address of " + literal.length + " bytes", wrongLength);
-        }
-    }
-
     private void lookUp(EventLoop loop, PeerUrl url, Consumer<Channel> setup, Promise<Channel> opened) {
         try {
             var found = addressResolver.addresses(url);
             loop.execute(() -> connect(loop, url, found, setup, opened));
         } catch (UnknownHostException unknown) {
             opened.tryFailure(new PeerException("dial tcp: lookup " + url.host() + ": no such host", unknown));
+        } catch (RejectedExecutionException stopped) {
+            // Event loops shut down after their clients have closed, so nothing waits for this dial.
+            assert loop.isShuttingDown();
         }
     }
 
@@ -145,7 +138,7 @@ public final class Dialer {
     }
 
     /// The first handler of a connection by TLS.
-    static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
+    private static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
         return tls.newHandler(
                 channel.alloc(), eventLoops.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);

@@ -4,33 +4,49 @@ import com.google.protobuf.ByteString;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/// HTTP/1.1 requests on the event loop for members, each answered or failed within its time: the time covers
-/// everything, from looking a name up to the last byte of the answer. It never offers another protocol.
+/// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
+/// name lookup to the last byte of the response. The client never offers another protocol.
 ///
-/// Shared: any thread may call any method, and none blocks. Futures complete on an event loop.
-final class PeerHttpClient implements AutoCloseable {
-    private final EventLoops eventLoops;
-    private final ClientTls tls;
-    private final long dialNanos;
-    private final AddressResolver addressResolver;
-    private final Map<PeerUrl, CallPool> pools = new ConcurrentHashMap<>();
+/// Confined to its event loop, except [#ask] and [#close], which are thread-safe. No method blocks, and futures and
+/// callbacks complete on the event loop.
+public final class PeerHttpClient implements AutoCloseable {
+    private static final String STOPPING = "the member is stopping";
+
+    /// Less than the 5 s after which etcd closes an idle connection.
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+    /// Responses to raft messages and probes are one line of text.
+    private static final int MAX_RAFT_RESPONSE = 64 * 1024;
+
+    private final Dialer dialer;
+    private final EventLoop loop;
+    private final long idleNanos;
+    private final Map<PeerUrl, ConnectionPool> pools = new HashMap<>();
     private volatile boolean closed;
 
-    /// One request.
+    /// A request that is safe to send twice. Immutable.
     ///
-    /// @param url         whom to ask, without a path: `http://host:port`
-    /// @param contentType empty where there is no body
-    /// @param clusterId   named in the request unless 0
-    /// @param maxAnswer   bytes of the answer's body that are read; a longer one is a failure
-    /// @param nanos       for all of it
+    /// @param url         the peer, without a path: `http://host:port`
+    /// @param contentType empty if there is no body
+    /// @param clusterId   sent as a header unless 0
+    /// @param maxResponse the limit of the response body in bytes; a longer body fails the call
+    /// @param nanos       the timeout of the whole call
     record Call(
             HttpMethod method,
             String url,
@@ -38,55 +54,122 @@ final class PeerHttpClient implements AutoCloseable {
             String contentType,
             ByteString body,
             long clusterId,
-            int maxAnswer,
+            int maxResponse,
             long nanos) {
-        /// As Go names a request in its errors: `Get http://host:port/path`.
-        String shown() {
+        /// Names the request as Go does: `Get http://host:port/path: why`.
+        private PeerException failure(String why) {
             var name = method.name();
-            return name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT) + " " + url + path;
+            return new PeerException(
+                    name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT) + " " + url + path + ": " + why);
+        }
+
+        private FullHttpRequest toRequest(PeerUrl to) {
+            var request = new DefaultFullHttpRequest(
+                    HttpVersion.HTTP_1_1, method, path, Unpooled.wrappedBuffer(body.asReadOnlyByteBuffer()));
+            var headers = request.headers().set("Host", to.address()).set("User-Agent", "Cetera");
+            if (!contentType.isEmpty()) {
+                headers.set("Content-Type", contentType);
+            }
+            if (clusterId != 0) {
+                headers.set("X-Etcd-Cluster-Id", Long.toHexString(clusterId));
+            }
+            if (!body.isEmpty() || method.equals(HttpMethod.POST)) {
+                headers.set("Content-Length", body.size());
+            }
+            return request;
         }
     }
 
-    /// What came back.
-    record Response(int status, HttpHeaders headers, ByteString body) {
-        String text() {
+    /// The result of a request.
+    public sealed interface Outcome permits Response, Failure {}
+
+    /// A complete response, with any status.
+    public record Response(int status, HttpHeaders headers, ByteString body) implements Outcome {
+        /// Returns the body as UTF-8 text.
+        public String text() {
             return body.toStringUtf8();
         }
     }
 
-    /// @param dialNanos for a connection to be there
-    PeerHttpClient(EventLoops eventLoops, ClientTls tls, long dialNanos, AddressResolver addressResolver) {
-        this.eventLoops = eventLoops;
-        this.tls = tls;
-        this.dialNanos = dialNanos;
-        this.addressResolver = addressResolver;
+    /// No complete response arrived. The peer may still have received the request.
+    public record Failure(String why) implements Outcome {}
+
+    /// Creates a client whose connections all run on `loop`.
+    ///
+    /// @param idleNanos how long an idle connection is kept; must be less than the peer keeps it
+    public PeerHttpClient(Dialer dialer, EventLoop loop, long idleNanos) {
+        this.dialer = dialer;
+        this.loop = loop;
+        this.idleNanos = idleNanos;
     }
 
-    /// Fails with a [PeerException] alone, whose text begins as [Call#shown].
+    /// Creates a client that looks each name up on a virtual thread.
+    ///
+    /// @param dialNanos the connect timeout
+    PeerHttpClient(EventLoops eventLoops, ClientTls tls, long dialNanos, AddressResolver addressResolver) {
+        this(
+                new Dialer(eventLoops, tls, dialNanos, addressResolver, lookup -> Thread.ofVirtual().name("resolve-peer").start(lookup)),
+                eventLoops.members().next(),
+                IDLE_NANOS);
+    }
+
+    /// Sends a call, and retries it once if a reused connection closes before the response begins. The future fails
+    /// only with a [PeerException], whose message begins with the method and the URL.
     CompletableFuture<Response> ask(Call call) {
         var to = PeerUrl.parse(call.url());
         if (to == null) {
-            return failed(call, "parse " + call.url() + ": invalid URL");
+            return CompletableFuture.failedFuture(call.failure("parse " + call.url() + ": invalid URL"));
         }
-        if (closed) {
-            return failed(call, "the member is stopping");
+        var result = new CompletableFuture<Response>();
+        Consumer<Outcome> callback = outcome -> {
+            switch (outcome) {
+                case Response response -> result.complete(response);
+                case Failure(String why) -> result.completeExceptionally(call.failure(why));
+            }
+        };
+        try {
+            loop.execute(() -> send(
+                    to,
+                    new PendingRequest(call.toRequest(to), call.maxResponse(), /* retryable= */ true, callback),
+                    call.nanos(),
+                    "context deadline exceeded"));
+        } catch (RejectedExecutionException stopped) {
+            callback.accept(new Failure(STOPPING));
         }
-        var pool = pools.computeIfAbsent(to, _ -> new CallPool(eventLoops, tls, to, dialNanos, addressResolver));
-        var asked = pool.ask(call);
-        if (closed) {
-            pool.close(); // it may have been made behind the back of close
-        }
-        return asked;
+        return result;
     }
 
-    private static CompletableFuture<Response> failed(Call call, String why) {
-        return CompletableFuture.failedFuture(new PeerException(call.shown() + ": " + why));
+    /// Sends a request at most once, as raft messages require, and releases it. Must be called on the event loop.
+    ///
+    /// @param nanos    the timeout of the whole request
+    /// @param callback called once; it may send the next request
+    public void sendOnce(PeerUrl to, FullHttpRequest request, long nanos, Consumer<Outcome> callback) {
+        send(to, new PendingRequest(request, MAX_RAFT_RESPONSE, /* retryable= */ false, callback), nanos, "i/o timeout");
     }
 
-    /// Fails what is under way. Idempotent.
+    private void send(PeerUrl to, PendingRequest request, long nanos, String timeoutMessage) {
+        if (closed) {
+            request.fail(STOPPING);
+            return;
+        }
+        var pool = pools.computeIfAbsent(to, _ -> new ConnectionPool(dialer, loop, to, idleNanos));
+        request.deadline = loop.schedule(() -> pool.abort(request, timeoutMessage), nanos, TimeUnit.NANOSECONDS);
+        pool.submit(request);
+    }
+
+    /// Fails the requests in flight and closes the connections. Idempotent.
     @Override
     public void close() {
         closed = true;
-        List.copyOf(pools.values()).forEach(CallPool::close);
+        if (loop.inEventLoop()) {
+            List.copyOf(pools.values()).forEach(pool -> pool.close(STOPPING));
+            return;
+        }
+        try {
+            loop.execute(this::close);
+        } catch (RejectedExecutionException stopped) {
+            // An event loop closes its channels when it shuts down.
+            assert loop.isShuttingDown();
+        }
     }
 }

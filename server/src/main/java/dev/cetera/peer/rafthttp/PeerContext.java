@@ -3,7 +3,9 @@ package dev.cetera.peer.rafthttp;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.peer.client.Dialer;
+import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.peer.client.PeerUrl;
+import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.concurrent.Executor;
 
@@ -20,6 +22,11 @@ record PeerContext(
         Dialer dialer,
         MessageReceiver incoming,
         Executor files) {
+    /// Creates a client that drops idle connections shortly before the peer would.
+    PeerHttpClient newHttpClient(EventLoop loop) {
+        return new PeerHttpClient(dialer, loop, options.silenceNanos() / 10 * 9);
+    }
+
     RequestFactory requests() {
         return new RequestFactory(inbound.memberId(), inbound.clusterId(), peerUrls());
     }

@@ -1,13 +1,10 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,8 +29,8 @@ final class Pipeline {
     private final AtomicInteger queued = new AtomicInteger();
 
     // ---- event loop only ----
-    private final List<KeptConnection> connections = new ArrayList<>();
-    private final Deque<KeptConnection> free = new ArrayDeque<>();
+    private final PeerHttpClient http;
+    private int inFlight;
 
     Pipeline(long peer, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
@@ -41,12 +38,7 @@ final class Pipeline {
         this.picker = picker;
         this.around = around;
         this.loop = loop;
-        long silence = around.options().silenceNanos();
-        for (int i = 0; i < IN_FLIGHT; i++) {
-            var connection = new KeptConnection(around.dialer(), loop, ANSWER_SILENCES * silence, silence / 10 * 9);
-            connections.add(connection);
-            free.add(connection);
-        }
+        this.http = around.newHttpClient(loop);
         around.log().info("started HTTP pipelining with peer " + Long.toHexString(peer));
     }
 
@@ -67,29 +59,30 @@ final class Pipeline {
     }
 
     private void pump() {
-        while (!free.isEmpty()) {
+        while (inFlight < IN_FLIGHT) {
             var message = queue.poll();
             if (message == null) {
                 return;
             }
             queued.decrementAndGet();
-            post(free.pop(), message);
+            post(message);
         }
     }
 
-    private void post(KeptConnection connection, Message message) {
+    private void post(Message message) {
         var url = picker.pick();
         if (url == null) {
-            free.push(connection);
             failed("no usable peer URL");
             return;
         }
         byte[] body = MessageCodec.encode(message);
-        connection.call(url, around.requests().post(url, Unpooled.wrappedBuffer(body)), outcome -> {
-            free.push(connection);
+        long timeout = ANSWER_SILENCES * around.options().silenceNanos();
+        inFlight++;
+        http.sendOnce(url, around.requests().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
+            inFlight--;
             var failure = switch (outcome) {
-                case KeptConnection.Outcome.Failed(String why) -> why;
-                case KeptConnection.Outcome.Response response ->
+                case PeerHttpClient.Failure(String why) -> why;
+                case PeerHttpClient.Response response ->
                     PostResponse.failure(response, url, RequestFactory.POST_PATH, peer, around);
             };
             if (failure == null) {
@@ -116,9 +109,7 @@ final class Pipeline {
     void close() {
         queue.clear();
         queued.set(QUEUE); // nothing is taken any more
-        free.clear();
-        connections.forEach(KeptConnection::close);
-        free.clear();
+        http.close();
         around.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peer));
     }
 }

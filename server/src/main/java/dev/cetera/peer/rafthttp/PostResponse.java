@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.peer.client.PeerUrl;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,11 @@ final class PostResponse {
 
     /// Null when the message arrived, else why it did not.
     static @Nullable String failure(
-            KeptConnection.Outcome.Response answer, PeerUrl url, String path, long to, PeerContext around) {
+            PeerHttpClient.Response answer, PeerUrl url, String path, long to, PeerContext around) {
         return switch (answer.status()) {
             case 204 -> null;
             case 403 -> REMOVED;
-            case 412 -> precondition(answer, to, around, "remote");
+            case 412 -> precondition(answer.text(), answer.headers().get(RequestFactory.CLUSTER_ID, ""), to, around, "remote");
             default ->
                 "unexpected http status "
                         + HttpResponseStatus.valueOf(answer.status()).reasonPhrase() + " while posting to \"" + url
@@ -28,8 +29,8 @@ final class PostResponse {
     }
 
     /// @param role what the log calls the other member: `remote` for posts, `peer` for streams
-    static String precondition(KeptConnection.Outcome.Response answer, long to, PeerContext around, String role) {
-        var text = line(answer.body());
+    static String precondition(String body, String clusterId, long to, PeerContext around, String role) {
+        var text = line(body);
         switch (text) {
             case INCOMPATIBLE ->
                 around.log()
@@ -39,10 +40,10 @@ final class PostResponse {
                 around.log()
                         .error("request sent was ignored (cluster ID mismatch: " + role + "[" + Long.toHexString(to)
                                 + "]="
-                                + answer.clusterId() + ", local="
+                                + clusterId + ", local="
                                 + Long.toHexString(around.inbound().clusterId()) + ")");
             default -> {
-                return "unhandled error \"" + answer.body().replace("\n", "\\n") + "\" when precondition failed";
+                return "unhandled error \"" + body.replace("\n", "\\n") + "\" when precondition failed";
             }
         }
         return text;

@@ -3,6 +3,7 @@ package dev.cetera.peer.rafthttp;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.cetera.golang.GoDuration;
+import dev.cetera.peer.client.PeerHttpClient;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.time.DateTimeException;
@@ -27,7 +28,7 @@ final class Prober {
     private final UrlPicker picker;
     private final PeerContext around;
     private final EventLoop loop;
-    private final KeptConnection connection;
+    private final PeerHttpClient http;
     private @Nullable Future<?> probes;
     private @Nullable Future<?> looks;
     private boolean asking;
@@ -44,8 +45,7 @@ final class Prober {
         this.picker = new UrlPicker(picker.urls());
         this.around = around;
         this.loop = loop;
-        long silence = around.options().silenceNanos();
-        this.connection = new KeptConnection(around.dialer(), loop, silence, silence / 10 * 9);
+        this.http = around.newHttpClient(loop);
     }
 
     void start() {
@@ -65,11 +65,11 @@ final class Prober {
         }
         asking = true;
         long start = around.time().nanos();
-        connection.call(url, around.requests().probe(url), outcome -> {
+        http.sendOnce(url, around.requests().probe(url), around.options().silenceNanos(), outcome -> {
             asking = false;
             failure = switch (outcome) {
-                case KeptConnection.Outcome.Failed(String why) -> why;
-                case KeptConnection.Outcome.Response response ->
+                case PeerHttpClient.Failure(String why) -> why;
+                case PeerHttpClient.Response response ->
                     read(response, around.time().nanos() - start);
             };
             healthy = failure.equals("<nil>");
@@ -80,12 +80,12 @@ final class Prober {
     }
 
     /// `<nil>` when the answer is good, as etcd prints no error.
-    private String read(KeptConnection.Outcome.Response response, long tookNanos) {
+    private String read(PeerHttpClient.Response response, long tookNanos) {
         if (response.status() != 200) {
             return "got unexpected HTTP status code " + response.status();
         }
         try {
-            var health = JsonParser.parseString(response.body()).getAsJsonObject();
+            var health = JsonParser.parseString(response.text()).getAsJsonObject();
             if (!health.has("OK") || !health.has("Now") || !health.get("OK").getAsBoolean()) {
                 return "not OK";
             }
@@ -131,6 +131,6 @@ final class Prober {
         if (looks != null) {
             looks.cancel(false);
         }
-        connection.close();
+        http.close();
     }
 }

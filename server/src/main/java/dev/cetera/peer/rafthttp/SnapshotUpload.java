@@ -2,8 +2,10 @@ package dev.cetera.peer.rafthttp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.golang.GoDuration;
+import com.google.protobuf.ByteString;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.peer.client.PeerUrl;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -16,7 +18,6 @@ import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,7 @@ final class SnapshotUpload {
     private @Nullable Channel channel;
 
     @GuardedBy("this")
-    private KeptConnection.Outcome.@Nullable Response answer;
+    private PeerHttpClient.@Nullable Response answer;
 
     @GuardedBy("this")
     private @Nullable String failure;
@@ -135,7 +136,7 @@ final class SnapshotUpload {
         }
         if (answer != null) {
             throw new PeerException(
-                    "answered with " + answer.status() + " before the end: " + PostResponse.line(answer.body()));
+                    "answered with " + answer.status() + " before the end: " + PostResponse.line(answer.text()));
         }
     }
 
@@ -145,7 +146,7 @@ final class SnapshotUpload {
     }
 
     /// Ends the body, which had so many bytes, and waits for the answer.
-    synchronized KeptConnection.Outcome.Response finish(long bytes) throws PeerException, InterruptedException {
+    synchronized PeerHttpClient.Response finish(long bytes) throws PeerException, InterruptedException {
         long most = answerNanos(bytes);
         var _ = open().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
         long start = System.nanoTime();
@@ -190,10 +191,10 @@ final class SnapshotUpload {
                 return;
             }
             synchronized (SnapshotUpload.this) {
-                answer = new KeptConnection.Outcome.Response(
+                answer = new PeerHttpClient.Response(
                         response.status().code(),
-                        response.headers().get(RequestFactory.CLUSTER_ID, ""),
-                        response.content().toString(StandardCharsets.UTF_8));
+                        response.headers(),
+                        ByteString.copyFrom(response.content().nioBuffer()));
                 SnapshotUpload.this.notifyAll();
             }
         }

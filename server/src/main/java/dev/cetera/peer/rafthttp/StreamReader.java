@@ -213,8 +213,7 @@ final class StreamReader {
                     notDialed("peer " + shown() + " failed to find local node "
                             + Long.toHexString(around.inbound().memberId()));
                 case 412 -> {
-                    var answer = new KeptConnection.Outcome.Response(412, clusterId, refusal.toString());
-                    notDialed(PostResponse.precondition(answer, peer, around, "peer"));
+                    notDialed(PostResponse.precondition(refusal.toString(), clusterId, peer, around, "peer"));
                 }
                 default -> notDialed("unhandled http status " + answered);
             }

@@ -20,8 +20,10 @@ import dev.cetera.testkit.Await;
 import dev.cetera.tls.ClientTls;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -32,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -81,7 +84,7 @@ class HttpPeerClientTest {
             future.get(10, TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
             assertThat(failed.getCause()).isInstanceOf(PeerException.class);
-            return (PeerException) java.util.Objects.requireNonNull(failed.getCause());
+            return (PeerException) Objects.requireNonNull(failed.getCause());
         }
         throw new AssertionError("it was answered");
     }
@@ -202,6 +205,31 @@ class HttpPeerClientTest {
         get(calls.versions(at(fake.url)));
         assertThat(get(calls.versions(at(fake.url)))).isEqualTo(new PeerClient.Versions("", ""));
         assertThat(fake.connections).hasSize(2);
+    }
+
+    @Test
+    void sendOnceDoesNotRetryOnAReusedConnection() throws Exception {
+        var fake = fake(head -> head.startsWith("POST /first") ? ok("") : "");
+        var url = Objects.requireNonNull(PeerUrl.parse(fake.url));
+        var loop = eventLoops.members().next();
+        long nanos = TimeUnit.SECONDS.toNanos(30);
+        var dialer = new Dialer(eventLoops, ClientTls.withoutFiles(), nanos, InetAddress::getAllByName, Runnable::run);
+        var http = new PeerHttpClient(dialer, loop, nanos);
+        open.add(http);
+        Function<String, CompletableFuture<PeerHttpClient.Outcome>> post = path -> {
+            var outcome = new CompletableFuture<PeerHttpClient.Outcome>();
+            var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, path);
+            loop.execute(() -> http.sendOnce(url, request, nanos, outcome::complete));
+            return outcome;
+        };
+
+        assertThat(get(post.apply("/first"))).isInstanceOf(PeerHttpClient.Response.class);
+        var second = post.apply("/second");
+        Await.await("the second request", Duration.ofSeconds(10), () -> fake.requests.size() == 2);
+        fake.connections.getFirst().close();
+
+        assertThat(get(second)).isInstanceOf(PeerHttpClient.Failure.class);
+        assertThat(fake.connections).hasSize(1);
     }
 
     @Test

@@ -1,0 +1,250 @@
+package dev.cetera.peer.client;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.http.ResponseParts;
+import dev.cetera.tls.HandshakeErrors;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.concurrent.Future;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/// The connections to one peer URL. A request takes an idle connection if there is one. Otherwise it waits in a
+/// bounded FIFO queue, while the pool dials up to its connection limit.
+///
+/// Netty's `FixedChannelPool` does not fit: it connects through one `Bootstrap` rather than a [Dialer], does not
+/// expire idle channels, and keeps cancelled acquisitions in its queue.
+///
+/// Confined to its event loop.
+final class ConnectionPool {
+    /// A request can block in the peer (a renewal waits for its lease to expire), so a few must not stall the rest.
+    private static final int MAX_CONNECTIONS = 64;
+
+    private static final int MAX_WAITING = 4096;
+    private static final int MAX_LINE = 4096;
+    private static final int MAX_HEADERS = 16 * 1024;
+    private static final int MAX_CHUNK = 64 * 1024;
+
+    private final Dialer dialer;
+    private final EventLoop loop;
+    private final PeerUrl url;
+    private final long idleNanos;
+    private final Set<Connection> open = new HashSet<>();
+    private final Deque<Connection> idle = new ArrayDeque<>();
+    private final Queue<PendingRequest> waiting = new ArrayDeque<>();
+    private int dialing;
+    private boolean closed;
+
+    ConnectionPool(Dialer dialer, EventLoop loop, PeerUrl url, long idleNanos) {
+        this.dialer = dialer;
+        this.loop = loop;
+        this.url = url;
+        this.idleNanos = idleNanos;
+    }
+
+    void submit(PendingRequest request) {
+        // The idle timer runs late on a stalled event loop, and a closed channel reports that asynchronously.
+        while (!idle.isEmpty() && !idle.getLast().isReusable()) {
+            idle.removeLast().close();
+        }
+        if (!idle.isEmpty()) {
+            idle.removeLast().send(request);
+        } else if (waiting.size() >= MAX_WAITING) {
+            request.fail("too many requests are queued for " + url.address());
+        } else {
+            waiting.add(request);
+            dialForWaiting();
+        }
+    }
+
+    /// Fails a request. Its connection is closed, or a late response would be matched to the next request.
+    void abort(PendingRequest request, String why) {
+        waiting.remove(request);
+        open.stream().filter(connection -> request.equals(connection.request)).findAny().ifPresent(connection -> connection.abort(why));
+        request.fail(why);
+    }
+
+    void close(String why) {
+        closed = true;
+        failWaiting(waiting.size(), why);
+        List.copyOf(open).forEach(connection -> connection.abort(why));
+    }
+
+    private void dialForWaiting() {
+        while (!closed && dialing < waiting.size() && dialing + open.size() < MAX_CONNECTIONS) {
+            dialing++;
+            var dial = dialer.dial(loop, url, channel -> channel.pipeline()
+                    .addLast(new HttpClientCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK), new Connection(channel)));
+            var _ = dial.addListener(_ -> dialed(dial));
+        }
+    }
+
+    private void dialed(Future<Channel> dial) {
+        dialing--;
+        var connection = dial.isSuccess() ? dial.getNow().pipeline().get(Connection.class) : null;
+        if (connection == null || !connection.channel.isActive()) {
+            // With no connection open, every queued request would fail in the same way.
+            failWaiting(open.isEmpty() ? waiting.size() : 1, dial.isSuccess() ? "EOF" : String.valueOf(dial.cause().getMessage()));
+        } else if (closed) {
+            connection.close();
+        } else {
+            open.add(connection);
+            release(connection);
+        }
+    }
+
+    /// Dequeues before it fails anything, because a callback may submit the next request.
+    private void failWaiting(int count, String why) {
+        var failed = new ArrayList<PendingRequest>();
+        while (failed.size() < count && !waiting.isEmpty()) {
+            failed.add(waiting.remove());
+        }
+        failed.forEach(request -> request.fail(why));
+    }
+
+    private void release(Connection connection) {
+        var next = waiting.poll();
+        if (next != null) {
+            connection.send(next);
+        } else {
+            idle.addLast(connection);
+            connection.startIdleTimer();
+        }
+    }
+
+    /// One connection, which carries one request at a time.
+    private final class Connection extends SimpleChannelInboundHandler<HttpObject> {
+        private final Channel channel;
+        private @Nullable PendingRequest request;
+        private @Nullable HttpResponse head;
+        private ByteString body = ByteString.EMPTY;
+        private @Nullable Future<?> idleTimer;
+        private long idleSince;
+        private boolean reused;
+        private String closeReason = "EOF";
+
+        Connection(Channel channel) {
+            this.channel = channel;
+        }
+
+        void send(PendingRequest next) {
+            stopIdleTimer();
+            request = next;
+            head = null;
+            var _ = channel.writeAndFlush(next.message.retainedDuplicate()).addListener(written -> {
+                if (!written.isSuccess()) {
+                    closeReason = "write: " + written.cause().getMessage();
+                    close();
+                }
+            });
+        }
+
+        boolean isReusable() {
+            return channel.isActive() && System.nanoTime() - idleSince < idleNanos;
+        }
+
+        void startIdleTimer() {
+            idleSince = System.nanoTime();
+            idleTimer = loop.schedule(this::close, idleNanos, TimeUnit.NANOSECONDS);
+        }
+
+        private void stopIdleTimer() {
+            if (idleTimer != null) {
+                idleTimer.cancel(false);
+            }
+        }
+
+        /// Closes the connection and fails its request without a retry.
+        void abort(String why) {
+            var aborted = request;
+            request = null;
+            close();
+            if (aborted != null) {
+                aborted.fail(why);
+            }
+        }
+
+        void close() {
+            var _ = channel.close();
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext ctx, HttpObject part) {
+            var current = request;
+            if (current == null || part.decoderResult().isFailure()) {
+                closeReason = "malformed HTTP response";
+                close();
+                return;
+            }
+            if (part instanceof HttpResponse response && !ResponseParts.isInterim(response)) {
+                head = response;
+            }
+            if (head != null && part instanceof HttpContent content) {
+                read(current, head, content);
+            }
+        }
+
+        private void read(PendingRequest current, HttpResponse start, HttpContent content) {
+            if (content.content().readableBytes() > current.maxResponse - body.size()) {
+                abort("the response is larger than " + current.maxResponse + " bytes");
+                return;
+            }
+            body = body.concat(ByteString.copyFrom(ByteBufUtil.getBytes(content.content())));
+            if (content instanceof LastHttpContent) {
+                var response = new PeerHttpClient.Response(start.status().code(), start.headers(), body);
+                request = null;
+                body = ByteString.EMPTY;
+                reused = true;
+                if (HttpUtil.isKeepAlive(start) && channel.isActive()) {
+                    release(this);
+                } else {
+                    close();
+                }
+                current.complete(response);
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            stopIdleTimer();
+            open.remove(this);
+            idle.remove(this);
+            var unanswered = request;
+            request = null;
+            if (unanswered != null && unanswered.retryable && reused && head == null) {
+                // The peer may have closed the idle connection just as the request was written.
+                unanswered.retryable = false;
+                waiting.add(unanswered);
+            } else if (unanswered != null) {
+                unanswered.fail(closeReason);
+            }
+            dialForWaiting();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            closeReason = cause instanceof DecoderException && cause.getCause() instanceof SSLException refused
+                    ? HandshakeErrors.of(refused)
+                    : "read tcp " + url.address() + ": " + cause.getMessage();
+            close();
+        }
+    }
+}
