@@ -2,6 +2,7 @@ package dev.cetera.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -11,9 +12,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemReader;
 import org.jspecify.annotations.Nullable;
 
 /// The labelled blocks of a PEM file; text between them is passed over. Immutable.
@@ -21,31 +24,27 @@ import org.jspecify.annotations.Nullable;
 /// @param type the label, `CERTIFICATE` say
 /// @param der  what stands in it; nobody changes it
 record Pem(String type, byte[] der) {
-    private static final Pattern BLOCK =
-            Pattern.compile("-----BEGIN ([^-\\r\\n]+)-----([^-]*)-----END \\1-----", Pattern.DOTALL);
-    private static final Pattern HEADERS = Pattern.compile("(?m)^[A-Za-z0-9-]+:.*$");
+    private static final Pattern BLOCK_START = Pattern.compile("(?=-----BEGIN )");
+    private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [^-\\r\\n]+-----");
 
     /// More than the largest bundle of authorities in use.
     private static final long MAX_FILE = 16 << 20;
 
-    /// All of them, in order; a block that is damaged is passed over, as in Go.
+    /// Returns all blocks in order. A damaged block is skipped, as in Go.
     static List<Pem> blocks(byte[] file) {
-        var blocks = new ArrayList<Pem>();
-        var found = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
-        while (found.find()) {
-            var base64 = HEADERS.matcher(found.group(2)).replaceAll("").replaceAll("\\s", "");
-            var der = decoded(base64);
-            if (der != null) {
-                blocks.add(new Pem(found.group(1), der));
-            }
-        }
-        return blocks;
+        // One reader per block, so that a block without an end line does not swallow the next one.
+        return BLOCK_START
+                .splitAsStream(new String(file, StandardCharsets.ISO_8859_1))
+                .flatMap(text -> Stream.ofNullable(block(text)))
+                .toList();
     }
 
-    private static byte @Nullable [] decoded(String base64) {
-        try {
-            return Base64.getDecoder().decode(base64);
-        } catch (IllegalArgumentException damaged) {
+    private static @Nullable Pem block(String text) {
+        // PemReader needs each boundary on a line of its own; indented and single-line files are accepted too.
+        try (var reader = new PemReader(new StringReader(BOUNDARY.matcher(text).replaceAll("\n$0\n")))) {
+            var object = reader.readPemObject();
+            return object == null ? null : new Pem(object.getType(), object.getContent());
+        } catch (IOException | DecoderException damaged) {
             return null;
         }
     }

@@ -1,6 +1,5 @@
 package dev.cetera.token;
 
-import dev.cetera.tls.PrivateKeys;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,19 +9,28 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Keys out of PEM files, in the forms that Go reads: `PUBLIC KEY` or `CERTIFICATE`, and [private
-/// ones][PrivateKeys].
+/// Reads JWT keys from PEM files in the forms that Go accepts: `PUBLIC KEY` or `CERTIFICATE`, and private keys in
+/// PKCS#8, PKCS#1 (RSA) or SEC 1 (EC). It uses only the JDK, because a member without TLS must not load Bouncy Castle.
+/// Stateless.
 final class KeyFiles {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\\s]+)-----END \\1-----");
 
     /// What `openssl ecparam` writes in front of a key; the key names its curve itself.
     private static final String CURVE = "EC PARAMETERS";
+
+    // DER in hexadecimal: the contents of an AlgorithmIdentifier, and the identifiers of P-256, P-384 and P-521.
+    private static final String RSA = "06092a864886f70d0101010500";
+    private static final String EC = "06072a8648ce3d0201";
+    private static final List<String> CURVES = List.of("06082a8648ce3d030107", "06052b81040022", "06052b81040023");
 
     private record Block(String name, byte[] bytes) {}
 
@@ -37,7 +45,7 @@ final class KeyFiles {
                             .generateCertificate(new ByteArrayInputStream(block.bytes()))
                             .getPublicKey();
                 case "PUBLIC KEY" -> parsed(block.bytes());
-                default -> throw new GeneralSecurityException("it holds a " + block.name());
+                default -> throw new GeneralSecurityException("unexpected PEM block " + block.name());
             };
         } catch (GeneralSecurityException unreadable) {
             throw new IOException("failed to parse public key (" + path + "): " + unreadable.getMessage(), unreadable);
@@ -46,14 +54,39 @@ final class KeyFiles {
 
     static PrivateKey privateKey(String path) throws IOException {
         try {
-            var key = PrivateKeys.read(block(path, "private").bytes());
-            if (key == null) {
-                throw new GeneralSecurityException("it holds no private key of RSA or a curve");
-            }
-            return key;
+            return parsePrivate(block(path, "private").bytes());
         } catch (GeneralSecurityException unreadable) {
             throw new IOException("failed to parse private key (" + path + "): " + unreadable.getMessage(), unreadable);
         }
+    }
+
+    /// The JDK reads only PKCS#8, so the bytes are also tried inside a PKCS#8 envelope for RSA and for their curve.
+    private static PrivateKey parsePrivate(byte[] der) throws GeneralSecurityException {
+        var key = HexFormat.of().formatHex(der);
+        var candidates = new ArrayList<>(List.of(key, pkcs8(RSA, key)));
+        CURVES.stream().filter(curve -> key.contains(tlv("a0", curve))).forEach(curve -> candidates.add(pkcs8(EC + curve, key)));
+        var failure = new GeneralSecurityException("the file contains no RSA or EC private key");
+        for (var candidate : candidates) {
+            for (var algorithm : List.of("RSA", "EC", "Ed25519")) {
+                try {
+                    return KeyFactory.getInstance(algorithm)
+                            .generatePrivate(new PKCS8EncodedKeySpec(HexFormat.of().parseHex(candidate)));
+                } catch (GeneralSecurityException mismatch) {
+                    failure.addSuppressed(mismatch);
+                }
+            }
+        }
+        throw failure;
+    }
+
+    private static String pkcs8(String algorithm, String key) {
+        return tlv("30", "020100" + tlv("30", algorithm) + tlv("04", key));
+    }
+
+    private static String tlv(String tag, String contents) {
+        int length = contents.length() / 2;
+        var digits = HexFormat.of().toHexDigits((short) length);
+        return tag + (length > 0xff ? "82" + digits : (length > 0x7f ? "81" : "") + digits.substring(2)) + contents;
     }
 
     private static Block block(String path, String which) throws IOException, GeneralSecurityException {
@@ -69,12 +102,12 @@ final class KeyFiles {
                 return new Block(found.group(1), Base64.getMimeDecoder().decode(found.group(2)));
             }
         }
-        throw new GeneralSecurityException("it holds no key in PEM form");
+        throw new GeneralSecurityException("the file contains no PEM-encoded key");
     }
 
     /// The key knows its own kind; the JDK wants to be told.
     private static PublicKey parsed(byte[] der) throws GeneralSecurityException {
-        GeneralSecurityException last = new GeneralSecurityException("its kind is not known");
+        GeneralSecurityException last = new GeneralSecurityException("unknown key algorithm");
         for (var kind : List.of("RSA", "EC")) {
             try {
                 return KeyFactory.getInstance(kind).generatePublic(new X509EncodedKeySpec(der));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.tls.TestAuthority.Wish;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -66,6 +67,25 @@ class CertifiedKeyTest {
                                 signed.certificate().toString(), signed.key().toString())
                         .key())
                 .isEqualTo(signed.keys().getPrivate());
+    }
+
+    @Test
+    void damagedBlocksAreSkippedAndLooseLayoutsAreAccepted() {
+        var text = """
+                -----BEGIN A-----
+                AQID
+                -----BEGIN A-----
+                !!!!
+                -----END A-----
+                  -----BEGIN B-----
+                  AQID
+                  -----END B-----
+                text -----BEGIN C----- AQ ID -----END C-----""";
+
+        var blocks = Pem.blocks(text.getBytes(StandardCharsets.US_ASCII));
+
+        assertThat(blocks).extracting(Pem::type).containsExactly("B", "C");
+        assertThat(blocks).allSatisfy(block -> assertThat(block.der()).containsExactly(1, 2, 3));
     }
 
     @Test
