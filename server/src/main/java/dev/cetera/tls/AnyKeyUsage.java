@@ -16,8 +16,8 @@ import java.util.Date;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Another certificate in all but what it says of its key's usage. Java refuses one whose key is not for
-/// signatures; etcd doesn't look, and widespread recipes make keys for encipherment alone. Immutable.
+/// Wraps a certificate and hides its key usage. The JDK rejects a certificate whose key is not for signatures. etcd
+/// does not check this, and widespread recipes create keys for encipherment only. Immutable.
 @SuppressWarnings("deprecation") // two of the methods that have to be there
 final class AnyKeyUsage extends X509Certificate {
     private static final long serialVersionUID = 1;

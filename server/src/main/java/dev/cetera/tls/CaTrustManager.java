@@ -14,8 +14,8 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Whose certificates are taken during a handshake: those that come from an authority, and bear the one name
-/// if there is one that they must bear; or anybody's. Immutable.
+/// Verifies the remote certificate during a handshake. It accepts either certificates that chain to a trusted CA and
+/// have the required common name, if one is set, or all certificates. Immutable.
 final class CaTrustManager extends X509ExtendedTrustManager {
     static final String NAME_REFUSED = "CommonName authentication failed";
 
@@ -50,7 +50,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         } catch (TlsException known) {
             throw known;
         } catch (GeneralSecurityException | IOException failed) {
-            throw new TlsException("cannot use the authorities in " + files + " (" + failed.getMessage() + ")", failed);
+            throw new TlsException("cannot use the CA certificates in " + files + " (" + failed.getMessage() + ")", failed);
         }
     }
 
@@ -142,23 +142,23 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        throw new CertificateException("not for sockets");
+        throw new CertificateException("verification of sockets is not supported");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        throw new CertificateException("not for sockets");
+        throw new CertificateException("verification of sockets is not supported");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        throw new CertificateException("not without an engine");
+        throw new CertificateException("verification requires an SSLEngine");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        throw new CertificateException("not without an engine");
+        throw new CertificateException("verification requires an SSLEngine");
     }
 
     /// Empty: a client may show a certificate of any authority, it is looked at when it comes. Go does not

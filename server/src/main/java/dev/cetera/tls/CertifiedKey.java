@@ -7,7 +7,7 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/// A certificate, the chain above it, and its key. Immutable; the key belongs to the first certificate.
+/// A certificate chain and the private key of its first certificate. Immutable.
 record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     CertifiedKey {
         chain = List.copyOf(chain);

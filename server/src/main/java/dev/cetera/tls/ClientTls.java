@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// TLS for the connections that a member opens to others. Every connection gets what the files hold when it is
-/// opened. Shared.
+/// TLS for a member's outgoing connections. Each connection uses the contents of the files at the time it is opened.
+/// Thread-safe.
 public final class ClientTls {
     private final Config.Tls side;
     private final List<String> ciphers;

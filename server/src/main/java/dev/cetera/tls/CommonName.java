@@ -5,7 +5,7 @@ import javax.naming.InvalidNameException;
 import javax.naming.NamingException;
 import javax.naming.ldap.LdapName;
 
-/// The common name in a certificate's subject, by which etcd knows its holder.
+/// Extracts the common name from a certificate's subject, which etcd uses as the holder's identity. Stateless.
 public final class CommonName {
     private CommonName() {}
 

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/// Cipher suites by the names that etcd takes.
+/// Maps the cipher suite names that etcd accepts to the JDK's. Stateless.
 final class GoCiphers {
     /// In the order in which they are preferred where the operator has no wish.
     private static final List<String> TLS_13 =

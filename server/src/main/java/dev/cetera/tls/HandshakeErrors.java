@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Why a handshake failed, in the words that Go's library has for it where it has any.
+/// Describes handshake failures, with Go's error text where Go has one. Stateless.
 public final class HandshakeErrors {
     static final String EXPIRED = "x509: certificate has expired or is not yet valid";
 

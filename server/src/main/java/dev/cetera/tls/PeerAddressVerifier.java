@@ -11,10 +11,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Whether a certificate is for the address that its holder connects from. One that names neither addresses
-/// nor hosts is for any; else one of its addresses must be it, or one of its host names must lead there. A
-/// name with `*.` in front is compared with the names that the address itself leads to. Looking names up may
-/// wait.
+/// Checks that a certificate matches the address its holder connects from. A certificate without IP addresses or DNS
+/// names matches any address. Otherwise one of its IP addresses must equal the remote address, or one of its DNS names
+/// must resolve to it. A wildcard name (`*.`) is compared with the reverse DNS names of the address. Lookups may block.
 final class PeerAddressVerifier {
     private static final int HOST = 2;
     private static final int ADDRESS = 7;

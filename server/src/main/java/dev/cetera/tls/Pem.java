@@ -19,10 +19,10 @@ import org.bouncycastle.util.encoders.DecoderException;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.jspecify.annotations.Nullable;
 
-/// The labelled blocks of a PEM file; text between them is passed over. Immutable.
+/// One block of a PEM file. Text between blocks is ignored. Immutable.
 ///
-/// @param type the label, `CERTIFICATE` say
-/// @param der  what stands in it; nobody changes it
+/// @param type the label, such as `CERTIFICATE`
+/// @param der  the decoded contents; callers must not modify them
 record Pem(String type, byte[] der) {
     private static final Pattern BLOCK_START = Pattern.compile("(?=-----BEGIN )");
     private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [^-\\r\\n]+-----");

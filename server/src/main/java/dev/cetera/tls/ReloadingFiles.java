@@ -12,23 +12,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Something read from files, and read again when one of them has changed. A change that can't be used is said
-/// once, and what was read before stays. It is tried again although nothing changes: a key may be there before this
-/// member is allowed to read it, and neither time nor size of the file tell when it is. Guarded by itself.
+/// Caches a value loaded from files, and reloads it when one of them changes. If the reload fails, the failure is
+/// logged once and the previous value stays in use. A failed reload is retried even without a further change: a key
+/// file may appear before this member may read it, and a permission change alters neither its modification time nor its
+/// size. Guarded by itself.
 final class ReloadingFiles<T> {
     private static final Log LOG = Log.of("pkg/transport");
 
     /// Between two attempts at the same change: every connection looks here, and others wait for its thread.
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /// Reads all of them.
+    /// Loads the value from the files.
     @FunctionalInterface
     interface Loader<T> {
         T read() throws TlsException;
     }
 
-    /// What tells one content of a file from another without reading it: who replaces a file gives it another
-    /// key, who writes into it another time or size.
+    /// Detects a change without reading the file: replacing it changes the file key, and writing to it changes
+    /// the modification time or the size.
     private record Fingerprint(
             FileTime modified, long size, @Nullable Object key) {}
 
@@ -76,11 +77,11 @@ final class ReloadingFiles<T> {
         try {
             current = loader.read();
             complaint = null;
-            LOG.info("read the changed TLS files again (" + names() + ")");
+            LOG.info("reloaded the changed TLS files (" + names() + ")");
         } catch (TlsException unusable) {
             var why = String.valueOf(unusable.getMessage());
             if (!why.equals(complaint)) {
-                LOG.warning("cannot use the changed TLS files, going on with those read before (" + why + ")");
+                LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + why + ")");
             }
             complaint = why;
             triedNanos = nanos.getAsLong();

@@ -10,8 +10,8 @@ import javax.naming.Context;
 import javax.naming.NamingException;
 import javax.naming.directory.InitialDirContext;
 
-/// All names that an address leads to, and that lead back to it. Java's own look-up tells one of them, and which
-/// one is chance: a pod, say, has a name of each service before it. It may wait for a few seconds.
+/// Finds all names that an address resolves to and that resolve back to it. The JDK's lookup returns one arbitrary
+/// name, but a pod, for example, has a name for each service in front of it. A lookup may block for a few seconds.
 final class ReverseDns {
     private ReverseDns() {}
 

@@ -11,8 +11,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The serial numbers of revoked certificates. As in etcd they count whoever issued a certificate, and the
-/// list's own signature and times do not matter: it is the operator's file. Immutable.
+/// The serial numbers of revoked certificates. As in etcd, a serial number matches regardless of the issuer, and the
+/// list's signature and validity period are not checked, because the operator supplies the file. Immutable.
 record RevocationList(Set<BigInteger> serials) {
     static final RevocationList NONE = new RevocationList(Set.of());
 
@@ -37,7 +37,7 @@ record RevocationList(Set<BigInteger> serials) {
                 }
             } catch (CRLException | CertificateException malformed) {
                 throw new TlsException(
-                        file + ": not a list of revoked certificates (" + malformed.getMessage() + ")", malformed);
+                        file + ": malformed certificate revocation list (" + malformed.getMessage() + ")", malformed);
             }
         }
         return new RevocationList(serials);

@@ -38,8 +38,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/// A certificate that a member makes for itself, for a year, on the curve P-521: `cert.pem` and `key.pem` in a
-/// directory where etcd has them, and takes them from.
+/// Generates a member's self-signed certificate, valid for one year, on the curve P-521. The files are `cert.pem` and
+/// `key.pem` in the directory that etcd uses, and existing files there are reused.
 public final class SelfSigned {
     private static final Duration LIFE = Duration.ofDays(365);
     private static final int KEY_BITS = 521;
@@ -57,7 +57,7 @@ public final class SelfSigned {
             try {
                 make(directory, certificate, key, hosts);
             } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
-                throw new TlsException("could not make a certificate in " + directory + " (" + failed + ")", failed);
+                throw new TlsException("failed to generate a certificate in " + directory + " (" + failed + ")", failed);
             }
         }
         return new Config.Tls(certificate.toString(), key.toString(), "", "", "", false, true);

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SSLSession;
 
-/// The name by which a client asked for the server.
+/// Extracts the server name (SNI) that a client requested. Stateless.
 final class ServerNames {
     private ServerNames() {}
 

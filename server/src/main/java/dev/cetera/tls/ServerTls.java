@@ -17,8 +17,8 @@ import java.util.concurrent.Executor;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/// TLS for the connections that a port accepts. Every connection gets what the files hold when it comes.
-/// Shared.
+/// TLS for the connections that a listener accepts. Each connection uses the contents of the files at the time it is
+/// accepted. Thread-safe.
 public final class ServerTls {
     private final ReloadingFiles<Material> material;
     private final Rules rules;
@@ -31,7 +31,7 @@ public final class ServerTls {
         public static final Rules NONE = new Rules("", PeerAddress.ANY);
     }
 
-    /// What the connections of a port can speak, and offer during the handshake.
+    /// The application protocols that a listener supports and offers through ALPN.
     public enum Protocols {
         HTTP_1,
         HTTP_1_AND_2

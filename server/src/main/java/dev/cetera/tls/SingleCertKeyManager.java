@@ -9,7 +9,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/// Shows the one certificate there is to whoever asks, whichever authorities they name, as Go does. Immutable.
+/// Presents the single configured certificate regardless of the CAs that the other side lists, as Go does. Immutable.
 final class SingleCertKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";
 

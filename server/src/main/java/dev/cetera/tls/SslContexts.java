@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/// Builds Netty's contexts, all of them on the JDK's TLS.
+/// Builds Netty's `SslContext` objects, always on the JDK's TLS provider. Stateless.
 final class SslContexts {
     private static final ApplicationProtocolConfig BOTH = offering("h2", "http/1.1");
     private static final ApplicationProtocolConfig HTTP_1 = offering("http/1.1");

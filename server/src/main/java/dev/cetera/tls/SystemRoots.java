@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// The authorities that this machine trusts, from the file in which Go's programs find them. Java has a list of its
-/// own, without a company's authority.
+/// Loads the system's trusted CAs from the bundle that Go programs use. The JDK's own trust store would lack a CA that
+/// an organization has installed. Stateless.
 final class SystemRoots {
     /// One for each kind of system; the first that is there counts.
     private static final List<String> BUNDLES = List.of(

@@ -2,8 +2,7 @@ package dev.cetera.tls;
 
 import java.io.IOException;
 
-/// Files or names for TLS that cannot be used, or somebody whose certificate is not taken. The message is for
-/// the log.
+/// Reports unusable TLS files or names, or a rejected certificate. The message is meant for the server log.
 public final class TlsException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -14,8 +14,8 @@ import java.util.Date;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// JSON Web Tokens with the user's name and the revision of the rights that they were given under; when the
-/// rights change, they are old. A claim of another shape than ours makes no token. Shared.
+/// Issues and verifies JSON Web Tokens that carry the user name and the auth revision at which they were issued. A
+/// change of permissions makes them stale. A token whose claims have another shape is invalid. Thread-safe.
 public final class JwtTokenProvider implements TokenProvider {
     /// Beyond it a JSON number is no integer any more.
     private static final double MOST = 1L << 53;
@@ -93,7 +93,7 @@ public final class JwtTokenProvider implements TokenProvider {
         try {
             jwt.sign(signer);
         } catch (JOSEException broken) {
-            throw new IllegalStateException("the key that was tried at the start does not sign any more", broken);
+            throw new IllegalStateException("signing failed with a key that was verified at startup", broken);
         }
         return new NewToken("", jwt.serialize());
     }

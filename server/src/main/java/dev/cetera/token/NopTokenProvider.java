@@ -2,7 +2,7 @@ package dev.cetera.token;
 
 import org.jspecify.annotations.Nullable;
 
-/// Users can only be known by their certificates.
+/// Issues no tokens, so users can authenticate only with client certificates. Immutable.
 final class NopTokenProvider implements TokenProvider {
     @Override
     public long knownFrom(String token) {

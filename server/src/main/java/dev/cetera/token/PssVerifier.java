@@ -13,8 +13,8 @@ import java.security.interfaces.RSAPublicKey;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 
-/// Verifies PS256, PS384 and PS512 with the salt as long as the hash, which is the standard's, or as long as
-/// the key allows, which is what members of etcd sign with. Shared.
+/// Verifies PS256, PS384 and PS512 signatures with either salt length: that of the hash, as the standard requires, or
+/// the maximum that the key allows, which etcd signs with. Thread-safe.
 final class PssVerifier extends BaseJWSProvider implements JWSVerifier {
     private final RSAPublicKey key;
     private final RSASSAVerifier standard;

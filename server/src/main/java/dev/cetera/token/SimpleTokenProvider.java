@@ -5,10 +5,10 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Tokens of sixteen random letters, a dot and the index of the entry that made them known. Each use gives one
-/// its full time again.
+/// Issues tokens that consist of sixteen random letters, a dot, and the index of the raft entry that registered them.
+/// Each use resets a token's TTL.
 ///
-/// Shared: a concurrent map. Which tokens there are is changed on the applier, and by [#sweep].
+/// Thread-safe through a concurrent map. Only the applier and [#sweep] add or remove tokens.
 public final class SimpleTokenProvider implements TokenProvider {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int LENGTH = 16;

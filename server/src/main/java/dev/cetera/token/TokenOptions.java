@@ -21,9 +21,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Makes tokens of the kind that `--auth-token` asks for: `simple`, `jwt,pub-key=F,priv-key=F,sign-method=M`
-/// with an optional `ttl=5m`, or nothing. Etcd 3.3 signs with RSA alone; the curves come from its later
-/// releases.
+/// Creates the [TokenProvider] that `--auth-token` selects: `simple`, `jwt,pub-key=F,priv-key=F,sign-method=M` with an
+/// optional `ttl=5m`, or none. etcd 3.3 signs only with RSA; the ECDSA methods come from later releases. Stateless.
 public final class TokenOptions {
     private static final String INVALID = "auth: invalid auth options";
     private static final Set<String> KNOWN = Set.of("sign-method", "pub-key", "priv-key", "ttl");
@@ -94,10 +93,10 @@ public final class TokenOptions {
                 signer = new ECDSASigner((ECPrivateKey) privateKey);
                 verifier = new ECDSAVerifier((ECPublicKey) publicKey);
             } else {
-                throw invalid("sign-method is none of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512");
+                throw invalid("sign-method must be one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512");
             }
         } catch (JOSEException | ClassCastException | IllegalArgumentException unfit) {
-            throw new IOException(INVALID + ": --auth-token: the keys don't fit " + method, unfit);
+            throw new IOException(INVALID + ": --auth-token: the keys do not match " + method, unfit);
         }
         var tokens = new JwtTokenProvider(method, signer, verifier, ttlSeconds(options), InstantSource.system());
         requireReadable(tokens);
@@ -118,10 +117,10 @@ public final class TokenOptions {
         try {
             issued = tokens.issue("root", 1);
         } catch (IllegalStateException unfit) {
-            throw new IOException(INVALID + ": --auth-token: the keys don't fit the sign-method", unfit);
+            throw new IOException(INVALID + ": --auth-token: the keys do not match the sign-method", unfit);
         }
         if (tokens.read(issued.signed()) == null) {
-            throw invalid("the public key is not that of the private key");
+            throw invalid("the public key does not match the private key");
         }
     }
 
@@ -132,7 +131,7 @@ public final class TokenOptions {
         }
         long seconds = wholeSeconds(text);
         if (seconds <= 0) {
-            throw invalid("ttl is not a span of time like 5m or 1h30m");
+            throw invalid("ttl is not a duration such as 5m or 1h30m");
         }
         return seconds;
     }

@@ -3,7 +3,7 @@ package dev.cetera.token;
 import dev.cetera.auth.TokenListener;
 import org.jspecify.annotations.Nullable;
 
-/// One kind of token. Shared: any thread may call any method; none blocks for long.
+/// Issues and verifies one kind of auth token. Thread-safe; no method blocks for long.
 public interface TokenProvider extends TokenListener {
     /// Of a claim that is good under the rights of any moment.
     long ANY_REVISION = -1;
@@ -13,11 +13,11 @@ public interface TokenProvider extends TokenListener {
     /// @param revision of the rights that it was given under, or [#ANY_REVISION]
     record Claim(String user, long revision) {}
 
-    /// A token that is about to be handed out.
+    /// A token that is about to be issued.
     ///
-    /// @param logged what goes into the log, where it becomes a token that all members know; empty for one
-    ///               that nobody needs to know
-    /// @param signed the token, where it is one already; empty otherwise
+    /// @param logged the part that is replicated through the raft log, so that all members know the token;
+    ///     empty if the token needs no server state
+    /// @param signed the finished token, if it is self-contained; empty otherwise
     record NewToken(String logged, String signed) {}
 
     /// What a token can tell by itself about when it may be read.

@@ -1,8 +1,9 @@
-/// What clients show instead of a password, once they have shown that. Begin at [TokenProvider].
+/// The auth tokens that clients present after they have authenticated with a password. Start at [TokenProvider];
+/// [TokenOptions] selects the implementation from `--auth-token`.
 ///
-/// [SimpleTokenProvider] are drawn by one member, go through the log and are known to all; they live in memory and
-/// end when nobody uses them. [JwtTokenProvider] are JSON Web Tokens, which need no memory: whoever has the public
-/// key can read them. [TokenOptions] reads the flag that says which.
+/// With [SimpleTokenProvider], one member generates a token and replicates it through the raft log; tokens live in
+/// memory and expire when unused. [JwtTokenProvider] issues JSON Web Tokens, which need no server state: any member
+/// with the public key can verify them. Providers are thread-safe.
 @NullMarked
 package dev.cetera.token;
 

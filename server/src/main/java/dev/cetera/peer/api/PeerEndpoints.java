@@ -33,7 +33,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// What other members read here, in the forms of etcd 3.3 and of what later releases added. Shared.
+/// Serves the non-raft endpoints of the peer port, in the formats of etcd 3.3 and with the additions of later releases.
+/// Thread-safe.
 public final class PeerEndpoints {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final String PROMOTE = "/members/promote/";

@@ -7,7 +7,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Asks for the addresses of a name, and may wait for the answer.
+/// Resolves a host name to its addresses. It may block, so it is never called on an event loop.
 @FunctionalInterface
 public interface AddressResolver {
     /// All of them, at least one, in the order in which they are to be tried.

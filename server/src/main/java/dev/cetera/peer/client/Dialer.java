@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Opens connections to other members. Names are looked up on a thread that may wait. Shared.
+/// Opens connections to peers, including the TLS handshake. Name lookups block, so they run on an executor.
+/// Thread-safe.
 public final class Dialer {
     private static final long HANDSHAKE_MILLIS = 10_000;
 

@@ -31,11 +31,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Asks members for the hash of their keys. Those of 3.4.4 and later have a page for it, older ones answer by
-/// gRPC on the same address; the way that a member took is tried first the next time, and the other one when
-/// it is not there any more, for members are exchanged for newer ones.
+/// Requests a peer's key-value hash. etcd 3.4.4 and later serve it on an HTTP endpoint, older releases over gRPC on the
+/// same address. The protocol that last worked for a URL is tried first; the other is the fallback, because a member
+/// can be replaced by a newer release.
 ///
-/// Shared.
+/// Thread-safe.
 final class HashKvClient implements AutoCloseable {
     private static final int MAX_ANSWER = 64 * 1024;
 
@@ -163,7 +163,7 @@ final class HashKvClient implements AutoCloseable {
                 | ClassCastException
                 | NumberFormatException
                 | UnsupportedOperationException malformed) {
-            throw new PeerException("not a hash: " + malformed.getMessage());
+            throw new PeerException("malformed hash response: " + malformed.getMessage());
         }
     }
 

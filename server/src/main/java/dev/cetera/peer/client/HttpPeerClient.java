@@ -30,11 +30,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Questions to other members over HTTP/1.1 on the event loop for members, each within its time. The hash of keys
-/// is also asked over gRPC, from members that know no other way ([HashKvClient]).
+/// Makes the non-raft calls to peers over HTTP/1.1, each with a deadline, on the peer event loop. The key-value hash
+/// falls back to gRPC for older peers ([HashKvClient]).
 ///
-/// Shared: any thread may call any method, and none blocks. Futures complete on an event loop; whoever goes on
-/// there must not block either.
+/// Thread-safe; no method blocks. Futures complete on an event loop, so their callbacks must not block.
 public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private static final Log LOG = Log.of("etcdserver");
     private static final String PROTOBUF = "application/protobuf";
@@ -102,8 +101,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("etcdserver")), text(object.get("etcdcluster")), text(object.get("program")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
-                    + MemberId.text(member.id()) + " (not a version: " + shown(answered) + ")");
-            throw failure("not a version: " + shown(answered));
+                    + MemberId.text(member.id()) + " (malformed version response: " + shown(answered) + ")");
+            throw failure("malformed version response: " + shown(answered));
         }
     }
 

@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Where a member can be reached. Immutable.
+/// A peer URL: scheme, host and port. Immutable.
 ///
-/// @param host name or IP literal, without brackets
+/// @param host a name or an IP literal, without brackets
 public record PeerUrl(String scheme, String host, int port) {
     private static final Pattern FORM =
             Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.%]+)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");

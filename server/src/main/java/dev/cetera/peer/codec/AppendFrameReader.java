@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what [AppendFrameWriter] writes.
+/// Decodes the frames of [AppendFrameWriter]. Confined to the stream's event loop.
 public final class AppendFrameReader implements FrameReader {
     /// More than fit into the 1 MiB that a leader puts into one append.
     private static final int MAX_ENTRIES = 1 << 18;
@@ -100,7 +100,7 @@ public final class AppendFrameReader implements FrameReader {
 
     private void count(long count) throws MalformedException {
         if (term == 0) {
-            throw new MalformedException("entries in msgappv2 stream before their place is known");
+            throw new MalformedException("entries in msgappv2 stream before their log position is known");
         }
         if (count < 0 || count > MAX_ENTRIES) {
             throw new MalformedException(Long.toUnsignedString(count) + " entries in one frame of msgappv2 stream");
@@ -132,7 +132,7 @@ public final class AppendFrameReader implements FrameReader {
     private Decoded full() throws MalformedException {
         var decoded = MessageCodec.decode(frameAccumulator.bytes(), 0, frameAccumulator.length());
         if (!(decoded instanceof Decoded.RaftMessage(Message.Append append))) {
-            throw new MalformedException("another message than an append in msgappv2 stream");
+            throw new MalformedException("non-append message in msgappv2 stream");
         }
         term = append.term();
         index = append.lastIndex();

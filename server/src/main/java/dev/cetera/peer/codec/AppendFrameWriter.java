@@ -4,13 +4,13 @@ import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import io.netty.buffer.ByteBuf;
 
-/// Frames of the append stream. Both ends keep the place where the last append ended, so that one which goes
-/// on from there needs its entries alone:
+/// Encodes the frames of the append stream. Both ends remember the log position where the last append ended, so an
+/// append that continues from there carries only its entries. Confined to the stream's event loop.
 ///
 /// ```
 /// 00                                                          link heartbeat
-/// 01 · u64be count · count × (u64be size · entry) · u64be commit   entries that go on from the last place
-/// 02 · u64be size · message                                   any append; it sets the place
+/// 01 · u64be count · count × (u64be size · entry) · u64be commit   entries that continue from the position
+/// 02 · u64be size · message                                   any append; it sets the position
 /// ```
 public final class AppendFrameWriter implements FrameWriter {
     static final int HEARTBEAT = 0;

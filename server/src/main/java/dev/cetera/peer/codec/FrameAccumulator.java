@@ -4,7 +4,8 @@ import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Some bytes of known number that arrive bit by bit, in a buffer that is used again. Confined.
+/// Collects a known number of bytes that arrive in fragments, in a reusable buffer. Confined to the stream's event
+/// loop.
 public final class FrameAccumulator {
     /// Kept for the next piece; longer ones are rare.
     private static final int KEPT = 1 << 20;

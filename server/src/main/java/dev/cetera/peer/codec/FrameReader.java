@@ -5,8 +5,8 @@ import dev.cetera.raftpb.MessageCodec.Decoded;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 
-/// Turns the bytes of one stream into messages, however they are cut into pieces. Memory grows with what has
-/// arrived, not with what is announced. Confined to the stream's event loop.
+/// Decodes the bytes of one stream into messages, however they are fragmented. Memory grows with the bytes received,
+/// not with an announced length. Confined to the stream's event loop.
 public interface FrameReader {
     /// Longest frame, as in etcd.
     int MAX_FRAME = 512 << 20;

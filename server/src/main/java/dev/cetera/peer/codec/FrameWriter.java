@@ -3,7 +3,7 @@ package dev.cetera.peer.codec;
 import dev.cetera.raft.Message;
 import io.netty.buffer.ByteBuf;
 
-/// Turns the messages of one stream into its frames. Confined to the stream's event loop.
+/// Encodes the messages of one stream as frames. Confined to the stream's event loop.
 public interface FrameWriter {
     /// The bytes that [#write] will take for `message`, if it is the next one.
     int size(Message message);

@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what [MessageFrameWriter] writes.
+/// Decodes the frames of [MessageFrameWriter]. Confined to the stream's event loop.
 public final class MessageFrameReader implements FrameReader {
     private final FrameAccumulator frameAccumulator = new FrameAccumulator();
     private boolean inMessage;

@@ -4,7 +4,7 @@ import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import io.netty.buffer.ByteBuf;
 
-/// Frames of the message stream: `u64be length · message`.
+/// Encodes the frames of the message stream: `u64be length · message`. Confined to the stream's event loop.
 public final class MessageFrameWriter implements FrameWriter {
     @Override
     public int size(Message message) {

@@ -2,7 +2,7 @@ package dev.cetera.peer.rafthttp;
 
 import io.netty.buffer.ByteBuf;
 
-/// What becomes of one request under `/raft`. Confined to the connection's event loop.
+/// Handles the body and the end of one request under `/raft`. Confined to the connection's event loop.
 interface Exchange {
     enum End {
         MORE,

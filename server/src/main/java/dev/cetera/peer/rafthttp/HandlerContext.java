@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// What all connections of the peer port share: who may ask, and how much may be under way at once. Shared.
+/// The state that all connections of the peer port share: the checks of a request's sender, and the limits on what is
+/// received concurrently. Thread-safe.
 final class HandlerContext {
     /// Of all posted messages that are being received, those with a database behind them included; each alone is
     /// bounded too.

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// A log in which a line that comes again and again is written once, and then once a second with how often it
-/// came. Guarded by itself.
+/// A logger that writes a repeated line once, and then once a second with its repeat count. Guarded by itself.
 final class MergeLogger {
     /// What others send may be in a line; there is no end to that.
     private static final int MAX_LINES = 1000;

@@ -9,7 +9,8 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import org.jspecify.annotations.Nullable;
 
-/// One message, posted alone. It is gathered whole, and answered once the member has it.
+/// Receives one posted raft message. It buffers the whole body and responds once the member has accepted the message.
+/// Confined to the connection's event loop.
 final class MessageExchange implements Exchange {
     private final HandlerContext context;
     private final PeerContext around;
@@ -41,7 +42,7 @@ final class MessageExchange implements Exchange {
         } else if (more > around.options().postedBytes() - gathered.readableBytes()) {
             unreadable("http: request body too large");
         } else if (!context.take(more)) {
-            unreadable("too much is being received");
+            unreadable("too many bytes are being received concurrently");
         } else {
             gathered.writeBytes(bytes);
             if (end == End.LAST) {

@@ -5,7 +5,7 @@ import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec.Decoded;
 
-/// Passes on to the member what came from others, after the checks that need to know who is a member. Shared.
+/// Delivers inbound raft messages to the member, after the checks that depend on the membership. Thread-safe.
 final class MessageReceiver {
     private final RaftReceiver receiver;
     private final MergeLogger log;
@@ -34,7 +34,7 @@ final class MessageReceiver {
         if (decoded instanceof Decoded.RaftMessage(Message message)
                 && message.from() != peer
                 && !message.isPassedOn()) {
-            log.merged("refused a message from " + MemberId.text(message.from()) + " that came by the stream of peer "
+            log.merged("rejected a message from " + MemberId.text(message.from()) + " received on the stream of peer "
                     + MemberId.text(peer));
             meters.receiveFailed(peer);
             return Outcome.REFUSED;
@@ -47,11 +47,11 @@ final class MessageReceiver {
             case Decoded.LinkHeartbeat _ -> Outcome.IGNORED;
             case Decoded.Ignored(long type, long _, long from) -> {
                 log.merged("ignored a message of type " + Long.toUnsignedString(type) + " from " + MemberId.text(from)
-                        + ": no member sends it to another one");
+                        + ": not a message type that peers exchange");
                 yield Outcome.IGNORED;
             }
             case Decoded.RaftMessage(Message.InstallSnapshot install) -> {
-                log.merged("refused a snapshot without its database from " + MemberId.text(install.from()));
+                log.merged("rejected a snapshot message without a database from " + MemberId.text(install.from()));
                 meters.receiveFailed(install.from());
                 yield Outcome.REFUSED;
             }
@@ -78,7 +78,7 @@ final class MessageReceiver {
             return false;
         }
         if (message.to() != receiver.memberId()) {
-            log.merged("refused a message from " + MemberId.text(message.from()) + " that is for "
+            log.merged("rejected a message from " + MemberId.text(message.from()) + " addressed to "
                     + MemberId.text(message.to()));
             return false;
         }

@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One request of another member for a stream, which this member answers for as long as the connection lives.
-/// Messages wait in a queue bounded by number and by bytes, are encoded on the connection's event loop while
-/// the socket takes them, and flushed when no more wait.
+/// The response to a peer's stream request, which lasts as long as the connection. Messages wait in a queue bounded by
+/// count and by bytes, are encoded on the connection's event loop while the channel is writable, and are flushed when
+/// the queue is empty.
 ///
-/// Shared by those who [#offer] and [#wake]; the rest is confined to the connection's event loop.
+/// [#offer] and [#wake] are thread-safe; the rest is confined to the connection's event loop.
 final class OutgoingStream {
     static final int QUEUE = 4096;
 

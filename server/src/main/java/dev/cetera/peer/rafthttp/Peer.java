@@ -7,8 +7,8 @@ import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Another member, and all channels to it. Shared: which channel takes a message is decided by whoever sends
-/// it, everything after that is confined to event loops.
+/// Another member and all channels to it. Thread-safe: the sending thread selects the channel for a message, and
+/// everything after that is confined to event loops.
 final class Peer {
     private final long id;
     private final PeerContext around;

@@ -9,10 +9,10 @@ import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/// What all channels of one transport share. Immutable.
+/// The dependencies that all channels of one transport share. Immutable.
 ///
-/// @param log   etcd's `rafthttp`
-/// @param files runs what reads or writes files, a thread for each
+/// @param log   the logger that etcd calls `rafthttp`
+/// @param files runs blocking file I/O, one thread per task
 record PeerContext(
         RaftReceiver inbound,
         PeerOptions options,

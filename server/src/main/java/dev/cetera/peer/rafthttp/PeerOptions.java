@@ -3,15 +3,15 @@ package dev.cetera.peer.rafthttp;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// How the transport behaves. Immutable.
+/// The settings of the transport. Immutable.
 ///
-/// @param advertised   this member's peer URLs, told to others with every request
-/// @param dialNanos    for a connection to be there; etcd has 1 s and the election timeout
-/// @param silenceNanos after which a connection that should carry something is given up
-/// @param retryNanos   between two attempts to open a stream
-/// @param probeNanos   between two probes
-/// @param postedBytes  of one posted message at most
-/// @param queuedBytes  of entries that wait for one stream at most; one message alone may be longer
+/// @param advertised   this member's peer URLs, sent with every request
+/// @param dialNanos    the connect timeout; etcd uses 1 s plus the election timeout
+/// @param silenceNanos how long a connection that should carry data may be idle before it is closed
+/// @param retryNanos   the delay between attempts to open a stream
+/// @param probeNanos   the interval between probes
+/// @param postedBytes  the size limit of one posted message
+/// @param queuedBytes  the limit of entry bytes queued for one stream; a single message may exceed it
 public record PeerOptions(
         List<String> advertised,
         long dialNanos,

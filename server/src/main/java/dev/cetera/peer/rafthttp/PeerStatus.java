@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.loop.TimeSource;
 import java.util.OptionalLong;
 
-/// Whether another member can be reached: yes from the first success of any channel, no from the first failure
-/// of any. Guarded by itself.
+/// Tracks whether a peer is reachable. A success on any channel makes it active, and a failure on any channel makes it
+/// inactive. Guarded by itself.
 final class PeerStatus {
     private final String shown;
     private final TimeSource time;

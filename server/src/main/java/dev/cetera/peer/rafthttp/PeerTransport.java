@@ -30,11 +30,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One member's side of the peer protocol. Made before the member is opened, so that the member can be told of
-/// it; what comes in is taken from [#start] on. Until then members and remotes are only remembered, messages
-/// are dropped, and requests are answered with 503.
+/// One member's side of the peer protocol. It is created before the member, which takes it as a dependency, and accepts
+/// inbound traffic from [#start] on. Until then it only records members and remotes, drops messages, and responds to
+/// requests with 503.
 ///
-/// Shared: any thread may call any method, and none blocks but [#close].
+/// Thread-safe; only [#close] blocks.
 public final class PeerTransport implements RaftTransport, AutoCloseable {
     /// Whoever knows the cluster's id can be a remote; there is no use for many.
     private static final int MAX_REMOTES = 64;
@@ -118,7 +118,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     public void send(List<Message> messages) {
         for (var message : messages) {
             if (message instanceof Message.InstallSnapshot) {
-                throw new IllegalArgumentException("a snapshot goes by another way: " + message);
+                throw new IllegalArgumentException("a snapshot cannot be sent as a plain message: " + message);
             }
             var peer = peers.get(message.to());
             if (peer != null) {
@@ -153,7 +153,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         try {
             snapshot.database().close();
         } catch (IOException failed) {
-            log.warning("cannot close a database that was not sent (" + failed + ")");
+            log.warning("failed to close an unsent database snapshot (" + failed + ")");
         }
         var known = around;
         if (known != null) {
@@ -243,9 +243,9 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         }
         var urls = PeerUrl.parseAll(peerUrls);
         if (urls == null) {
-            log.merged("refused the peer URLs of " + Long.toHexString(id) + ": " + peerUrls);
+            log.merged("rejected the peer URLs of " + Long.toHexString(id) + ": " + peerUrls);
         } else if (remotes.size() == MAX_REMOTES) {
-            log.merged("refused another remote beside " + MAX_REMOTES);
+            log.merged("rejected a new remote: the limit is " + MAX_REMOTES);
         } else {
             remotes.put(id, new Remote(id, urls, known, eventLoops.members().next()));
         }

@@ -9,8 +9,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Posts messages one by one, for as long as there is no stream to write them into. Shared by those who offer;
-/// the rest is confined to the event loop.
+/// Sends each raft message in its own POST request, while no stream is attached. A failed request is not retried.
+///
+/// [#offer] and [#wake] are thread-safe; the rest is confined to the event loop.
 final class Pipeline {
     static final String SHOWN = "pipeline";
 

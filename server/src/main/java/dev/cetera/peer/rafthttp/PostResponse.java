@@ -5,7 +5,7 @@ import dev.cetera.peer.client.PeerUrl;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.jspecify.annotations.Nullable;
 
-/// How a sender reads the answer to something it posted.
+/// Interprets the response to a posted message or snapshot. Stateless.
 final class PostResponse {
     static final String REMOVED = "the member has been permanently removed from the cluster";
 

@@ -13,8 +13,8 @@ import java.time.OffsetDateTime;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Asks another member for its clock every few seconds: for the round trip, and to warn the operator. Nothing
-/// else depends on it. Confined to its event loop.
+/// Requests a peer's clock every few seconds, to measure the round-trip time and to warn about clock drift or an
+/// unreachable peer. Nothing else depends on the result. Confined to its event loop.
 final class Prober {
     private static final long MAX_CLOCK_DIFFERENCE = TimeUnit.SECONDS.toNanos(1);
     private static final long LOOK_WHEN_WELL = TimeUnit.SECONDS.toNanos(30);
@@ -96,7 +96,7 @@ final class Prober {
                 | UnsupportedOperationException
                 | DateTimeException
                 | ArithmeticException malformed) {
-            return "malformed answer";
+            return "malformed response";
         }
     }
 

@@ -15,12 +15,12 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the paths under `/raft` on one connection of the peer port, and passes on everything else. Each
-/// request is an [Exchange]; there is one at a time, as no member sends a request before the last one is
-/// answered.
+/// Serves the paths under `/raft` on one connection of the peer port, and passes other requests down the pipeline. Each
+/// request is an [Exchange]. Only one is active at a time, because no member sends a request before it has the previous
+/// response.
 ///
-/// It also closes connections on which nothing moves: one whose client should send, and one whose client
-/// should read. Confined to the connection's event loop.
+/// It also closes stalled connections, whether the client fails to send or to read. Confined to the connection's event
+/// loop.
 final class RaftHandler extends ChannelDuplexHandler {
     private final HandlerContext context;
     private final long silenceNanos;

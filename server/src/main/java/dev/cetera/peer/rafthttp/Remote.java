@@ -5,8 +5,8 @@ import dev.cetera.raft.Message;
 import io.netty.channel.EventLoop;
 import java.util.List;
 
-/// Somebody who is no member as far as this one knows, because one of the two is behind: it is answered by
-/// single posts. Shared.
+/// A sender that is not in this member's view of the membership, because one of the two lags behind. Messages to it go
+/// through a [Pipeline] only. Thread-safe.
 final class Remote {
     private final long id;
     private final PeerContext around;

@@ -8,8 +8,8 @@ import io.netty.handler.codec.http.HttpRequest;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 
-/// Decides what becomes of a request, by its head. The order of the checks is etcd's, as the first one that
-/// fails is what the other side is told. Confined to the connection's event loop.
+/// Validates the head of a request and selects its [Exchange]. The checks run in etcd's order, because the first
+/// failure determines the response. Confined to the connection's event loop.
 final class RequestDispatcher {
     private final HandlerContext context;
     private final Responder responder;

@@ -16,7 +16,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import java.util.List;
 
-/// The requests of the peer protocol, with the headers by which the other side knows who asks. Immutable.
+/// Builds the requests of the peer protocol, with the headers that identify the sender. Immutable.
 record RequestFactory(long memberId, long clusterId, List<String> advertised) {
     static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
     static final String SERVER_FROM = "X-Server-From";

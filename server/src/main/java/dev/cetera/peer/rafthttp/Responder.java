@@ -22,7 +22,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to one request, and when both are over. Confined to the connection's event loop.
+/// Writes the response to one request and tracks when both are complete. Confined to the connection's event loop.
 final class Responder {
     /// Of a body that nobody wants; after that the connection is closed.
     private static final int MAX_UNWANTED = 1 << 20;

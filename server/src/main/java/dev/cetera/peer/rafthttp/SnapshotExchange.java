@@ -16,11 +16,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A message with a database behind it: `u64be length · message · database`, to the end of the body. The
-/// message is read on the event loop, the database is written by a thread that may wait for the disk; when too
-/// much waits for it, nothing more is read from the connection.
+/// Receives a snapshot: `u64be length · message · database`, up to the end of the body. The event loop decodes the
+/// message, and a separate thread writes the database, since that blocks on the disk. When too much is queued for that
+/// thread, reading from the connection pauses.
 ///
-/// Confined to the connection's event loop, except [#receive], which that thread runs.
+/// Confined to the connection's event loop, except [#receive], which runs on that thread.
 final class SnapshotExchange implements Exchange {
     /// Bytes that wait for the disk before reading pauses, and below which it goes on.
     private static final int MANY_WAITING = 1 << 20;
@@ -47,6 +47,7 @@ final class SnapshotExchange implements Exchange {
 
         record End() implements Part {}
 
+        /// The request ended before its body was complete.
         record Aborted() implements Part {}
     }
 
@@ -88,7 +89,7 @@ final class SnapshotExchange implements Exchange {
     private void readMessage(ByteBuf bytes) {
         int more = bytes.readableBytes();
         if (!context.take(more)) {
-            refuse(400, "failed to decode raft message (too much is being received)");
+            refuse(400, "failed to decode raft message (too many bytes are being received concurrently)");
             return;
         }
         taken += more;
@@ -101,9 +102,9 @@ final class SnapshotExchange implements Exchange {
                 around.log().merged("unexpected raft message type on snapshot path");
                 refuse(400, "wrong raft message type");
             } else if (!around.incoming().accepts(install)) {
-                refuse(500, "failed to process raft message (it is not for this member)");
+                refuse(500, "failed to process raft message (addressed to another member)");
             } else if (!context.takeDatabase()) {
-                refuse(500, "failed to save KV snapshot (too many are being received)");
+                refuse(500, "failed to save KV snapshot (too many concurrent snapshots)");
             } else {
                 begin(install);
             }
@@ -241,7 +242,7 @@ final class SnapshotExchange implements Exchange {
             } else if (!cut) {
                 responder.noContent();
             } else {
-                around.log().warning("a database that was being received was cut off");
+                around.log().warning("the transfer of an incoming database snapshot was aborted");
             }
         });
     }

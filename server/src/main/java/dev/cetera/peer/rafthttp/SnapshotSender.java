@@ -14,8 +14,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Sends a database to one other member, on a thread of its own: `u64be length · message · database`, as one
-/// posted body. One at a time. Shared.
+/// Sends snapshots to one peer, one at a time and on a separate thread. The body of the POST request is `u64be length ·
+/// message · database`. Thread-safe.
 final class SnapshotSender {
     private static final String SHOWN = "sendMsgSnap";
 
@@ -46,7 +46,7 @@ final class SnapshotSender {
 
     private void sendNow(OutgoingSnapshot snapshot) {
         if (!busy.compareAndSet(false, true)) {
-            refuse(snapshot, "another one is on its way");
+            refuse(snapshot, "another snapshot is in flight");
             return;
         }
         try {
@@ -119,7 +119,7 @@ final class SnapshotSender {
                 read = sending.copy(snapshot.database());
             }
             if (bytes != snapshot.database().size()) {
-                return "read " + bytes + " bytes of a database of "
+                return "read " + bytes + " bytes, but the database size is "
                         + snapshot.database().size();
             }
             around.log().info("wrote database snapshot out [total bytes: " + bytes + "]");
@@ -127,7 +127,7 @@ final class SnapshotSender {
         } catch (PeerException failed) {
             return String.valueOf(failed.getMessage());
         } catch (IOException failed) {
-            return "reading the database: " + failed.getMessage();
+            return "failed to read the database: " + failed.getMessage();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return "stopped";
@@ -151,7 +151,7 @@ final class SnapshotSender {
         try {
             snapshot.database().close();
         } catch (IOException failed) {
-            around.log().warning("cannot close the database that was sent to " + shown() + " (" + failed + ")");
+            around.log().warning("failed to close the database snapshot sent to " + shown() + " (" + failed + ")");
         }
     }
 

@@ -21,8 +21,8 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One long posted body, written by a thread that waits while the connection takes no more. Guarded by itself:
-/// the writing thread and the connection's event loop meet here.
+/// Streams the body of one snapshot request. The writing thread blocks while the channel is not writable. Guarded by
+/// itself: the writing thread and the connection's event loop share it.
 final class SnapshotUpload {
     private static final int PIECE = 64 * 1024;
 
@@ -136,7 +136,7 @@ final class SnapshotUpload {
         }
         if (answer != null) {
             throw new PeerException(
-                    "answered with " + answer.status() + " before the end: " + PostResponse.line(answer.text()));
+                    "received status " + answer.status() + " before the upload finished: " + PostResponse.line(answer.text()));
         }
     }
 
@@ -154,7 +154,7 @@ final class SnapshotUpload {
             throwIfOver();
             long left = most - (System.nanoTime() - start);
             if (left <= 0) {
-                throw new PeerException("no answer within " + GoDuration.text(most));
+                throw new PeerException("no response within " + GoDuration.text(most));
             }
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }
@@ -183,6 +183,7 @@ final class SnapshotUpload {
         notifyAll();
     }
 
+    /// Passes the response, a failure or a change of writability to the writing thread.
     private final class ResponseHandler extends SimpleChannelInboundHandler<FullHttpResponse> {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpResponse response) {

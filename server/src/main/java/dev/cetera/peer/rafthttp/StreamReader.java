@@ -24,8 +24,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Reads one stream of another member: asks for it, hands on what comes, and asks again when it ends. Confined
-/// to its event loop.
+/// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends. Confined to its event
+/// loop.
 final class StreamReader {
     private static final int MAX_REFUSAL = 4096;
 

@@ -7,7 +7,7 @@ import dev.cetera.peer.codec.FrameWriter;
 import dev.cetera.peer.codec.MessageFrameReader;
 import dev.cetera.peer.codec.MessageFrameWriter;
 
-/// The two streams that a member opens to another one, in order to read from them.
+/// The two streams that a member requests from each peer and then reads. Immutable.
 enum StreamType {
     /// Every message, each with all of its fields.
     MESSAGE("message", "stream Message", "streamMsg"),

@@ -5,8 +5,8 @@ import dev.cetera.logs.LogLevel;
 import dev.cetera.raft.Message;
 import org.jspecify.annotations.Nullable;
 
-/// What this member writes to another one: into the newest request for the stream, if there is one. Shared:
-/// the request is set under the lock and read by anybody.
+/// Writes messages to the most recent [OutgoingStream] that a peer has requested, if there is one. Thread-safe: the
+/// stream is replaced under the lock and read without it.
 final class StreamWriter {
     private final long peer;
     private final StreamType kind;
@@ -17,7 +17,7 @@ final class StreamWriter {
     @GuardedBy("this")
     private boolean closed;
 
-    /// What became of an offered message.
+    /// The result of offering a message to the stream.
     enum OfferResult {
         TAKEN,
         FULL,

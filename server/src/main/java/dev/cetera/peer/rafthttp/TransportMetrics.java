@@ -1,6 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
-/// What is counted about the traffic between members. Shared: any thread; nothing blocks.
+/// Records the metrics of peer traffic. Thread-safe; no method blocks.
 public interface TransportMetrics {
     /// Bytes of messages went out.
     void sent(long to, long bytes);

@@ -5,7 +5,7 @@ import dev.cetera.peer.client.PeerUrl;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Which of a member's URLs to use: one until it fails, then the next, round and round. Guarded by itself.
+/// Selects one of a peer's URLs, and moves to the next in round-robin order when it fails. Guarded by itself.
 final class UrlPicker {
     @GuardedBy("this")
     private List<PeerUrl> urls;

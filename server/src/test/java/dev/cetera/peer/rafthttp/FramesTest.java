@@ -185,10 +185,10 @@ final class FramesTest {
     @CsvSource(delimiter = '|', textBlock = """
             APPEND  | 03                                            | failed to parse type 3 in msgappv2 stream
             APPEND  | ff                                            | failed to parse type 255 in msgappv2 stream
-            APPEND  | 01 0000000000000001                           | entries in msgappv2 stream before their place is known
+            APPEND  | 01 0000000000000001                           | entries in msgappv2 stream before their log position is known
             APPEND  | 02 0000000020000001                           | rafthttp: error limit exceeded
             APPEND  | 02 ffffffffffffffff                           | rafthttp: error limit exceeded
-            APPEND  | 02 0000000000000008 0808 1001 1802 2002       | another message than an append in msgappv2 stream
+            APPEND  | 02 0000000000000008 0808 1001 1802 2002       | non-append message in msgappv2 stream
             MESSAGE | 0000000020000001                              | rafthttp: error limit exceeded
             MESSAGE | 8000000000000000                              | rafthttp: error limit exceeded
             MESSAGE | 0000000000000002 0a00                         | proto: wrong wireType = 2 for field Type
