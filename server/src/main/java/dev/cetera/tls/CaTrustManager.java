@@ -50,7 +50,8 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         } catch (TlsException known) {
             throw known;
         } catch (GeneralSecurityException | IOException failed) {
-            throw new TlsException("cannot use the CA certificates in " + files + " (" + failed.getMessage() + ")", failed);
+            throw new TlsException(
+                    "cannot use the CA certificates in " + files + " (" + failed.getMessage() + ")", failed);
         }
     }
 

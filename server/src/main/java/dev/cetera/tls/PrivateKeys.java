@@ -46,7 +46,10 @@ final class PrivateKeys {
             return switch (key.getObjectAt(1)) {
                 case ASN1Integer _ -> wrap(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE, key);
                 case ASN1OctetString _ ->
-                    wrap(X9ObjectIdentifiers.id_ecPublicKey, ECPrivateKey.getInstance(key).getParametersObject(), key);
+                    wrap(
+                            X9ObjectIdentifiers.id_ecPublicKey,
+                            ECPrivateKey.getInstance(key).getParametersObject(),
+                            key);
                 default -> der;
             };
         }

@@ -57,7 +57,8 @@ public final class SelfSigned {
             try {
                 make(directory, certificate, key, hosts);
             } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
-                throw new TlsException("failed to generate a certificate in " + directory + " (" + failed + ")", failed);
+                throw new TlsException(
+                        "failed to generate a certificate in " + directory + " (" + failed + ")", failed);
             }
         }
         return new Config.Tls(certificate.toString(), key.toString(), "", "", "", false, true);

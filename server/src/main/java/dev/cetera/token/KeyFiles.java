@@ -64,13 +64,16 @@ final class KeyFiles {
     private static PrivateKey parsePrivate(byte[] der) throws GeneralSecurityException {
         var key = HexFormat.of().formatHex(der);
         var candidates = new ArrayList<>(List.of(key, pkcs8(RSA, key)));
-        CURVES.stream().filter(curve -> key.contains(tlv("a0", curve))).forEach(curve -> candidates.add(pkcs8(EC + curve, key)));
+        CURVES.stream()
+                .filter(curve -> key.contains(tlv("a0", curve)))
+                .forEach(curve -> candidates.add(pkcs8(EC + curve, key)));
         var failure = new GeneralSecurityException("the file contains no RSA or EC private key");
         for (var candidate : candidates) {
             for (var algorithm : List.of("RSA", "EC", "Ed25519")) {
                 try {
                     return KeyFactory.getInstance(algorithm)
-                            .generatePrivate(new PKCS8EncodedKeySpec(HexFormat.of().parseHex(candidate)));
+                            .generatePrivate(
+                                    new PKCS8EncodedKeySpec(HexFormat.of().parseHex(candidate)));
                 } catch (GeneralSecurityException mismatch) {
                     failure.addSuppressed(mismatch);
                 }

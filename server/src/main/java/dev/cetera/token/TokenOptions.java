@@ -93,7 +93,8 @@ public final class TokenOptions {
                 signer = new ECDSASigner((ECPrivateKey) privateKey);
                 verifier = new ECDSAVerifier((ECPublicKey) publicKey);
             } else {
-                throw invalid("sign-method must be one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512");
+                throw invalid(
+                        "sign-method must be one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512");
             }
         } catch (JOSEException | ClassCastException | IllegalArgumentException unfit) {
             throw new IOException(INVALID + ": --auth-token: the keys do not match " + method, unfit);

@@ -78,7 +78,10 @@ final class ConnectionPool {
     /// Fails a request. Its connection is closed, or a late response would be matched to the next request.
     void abort(PendingRequest request, String why) {
         waiting.remove(request);
-        open.stream().filter(connection -> request.equals(connection.request)).findAny().ifPresent(connection -> connection.abort(why));
+        open.stream()
+                .filter(connection -> request.equals(connection.request))
+                .findAny()
+                .ifPresent(connection -> connection.abort(why));
         request.fail(why);
     }
 
@@ -91,8 +94,11 @@ final class ConnectionPool {
     private void dialForWaiting() {
         while (!closed && dialing < waiting.size() && dialing + open.size() < MAX_CONNECTIONS) {
             dialing++;
-            var dial = dialer.dial(loop, url, channel -> channel.pipeline()
-                    .addLast(new HttpClientCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK), new Connection(channel)));
+            var dial = dialer.dial(
+                    loop,
+                    url,
+                    channel -> channel.pipeline()
+                            .addLast(new HttpClientCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK), new Connection(channel)));
             var _ = dial.addListener(_ -> dialed(dial));
         }
     }
@@ -102,7 +108,9 @@ final class ConnectionPool {
         var connection = dial.isSuccess() ? dial.getNow().pipeline().get(Connection.class) : null;
         if (connection == null || !connection.channel.isActive()) {
             // With no connection open, every queued request would fail in the same way.
-            failWaiting(open.isEmpty() ? waiting.size() : 1, dial.isSuccess() ? "EOF" : String.valueOf(dial.cause().getMessage()));
+            failWaiting(
+                    open.isEmpty() ? waiting.size() : 1,
+                    dial.isSuccess() ? "EOF" : String.valueOf(dial.cause().getMessage()));
         } else if (closed) {
             connection.close();
         } else {

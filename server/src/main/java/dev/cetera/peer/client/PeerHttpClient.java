@@ -108,7 +108,12 @@ public final class PeerHttpClient implements AutoCloseable {
     /// @param dialNanos the connect timeout
     PeerHttpClient(EventLoops eventLoops, ClientTls tls, long dialNanos, AddressResolver addressResolver) {
         this(
-                new Dialer(eventLoops, tls, dialNanos, addressResolver, lookup -> Thread.ofVirtual().name("resolve-peer").start(lookup)),
+                new Dialer(
+                        eventLoops,
+                        tls,
+                        dialNanos,
+                        addressResolver,
+                        lookup -> Thread.ofVirtual().name("resolve-peer").start(lookup)),
                 eventLoops.members().next(),
                 IDLE_NANOS);
     }
@@ -144,7 +149,11 @@ public final class PeerHttpClient implements AutoCloseable {
     /// @param nanos    the timeout of the whole request
     /// @param callback called once; it may send the next request
     public void sendOnce(PeerUrl to, FullHttpRequest request, long nanos, Consumer<Outcome> callback) {
-        send(to, new PendingRequest(request, MAX_RAFT_RESPONSE, /* retryable= */ false, callback), nanos, "i/o timeout");
+        send(
+                to,
+                new PendingRequest(request, MAX_RAFT_RESPONSE, /* retryable= */ false, callback),
+                nanos,
+                "i/o timeout");
     }
 
     private void send(PeerUrl to, PendingRequest request, long nanos, String timeoutMessage) {

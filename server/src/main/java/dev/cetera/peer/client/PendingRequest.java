@@ -18,7 +18,8 @@ final class PendingRequest {
     /// Whether the request may be sent once more.
     boolean retryable;
 
-    @Nullable Future<?> deadline;
+    @Nullable
+    Future<?> deadline;
 
     PendingRequest(FullHttpRequest message, int maxResponse, boolean retryable, Consumer<Outcome> callback) {
         this.message = message;

@@ -20,7 +20,8 @@ final class PostResponse {
         return switch (answer.status()) {
             case 204 -> null;
             case 403 -> REMOVED;
-            case 412 -> precondition(answer.text(), answer.headers().get(RequestFactory.CLUSTER_ID, ""), to, around, "remote");
+            case 412 ->
+                precondition(answer.text(), answer.headers().get(RequestFactory.CLUSTER_ID, ""), to, around, "remote");
             default ->
                 "unexpected http status "
                         + HttpResponseStatus.valueOf(answer.status()).reasonPhrase() + " while posting to \"" + url

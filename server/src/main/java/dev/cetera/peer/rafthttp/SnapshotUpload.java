@@ -135,8 +135,8 @@ final class SnapshotUpload {
             throw new PeerException(failure);
         }
         if (answer != null) {
-            throw new PeerException(
-                    "received status " + answer.status() + " before the upload finished: " + PostResponse.line(answer.text()));
+            throw new PeerException("received status " + answer.status() + " before the upload finished: "
+                    + PostResponse.line(answer.text()));
         }
     }
 
