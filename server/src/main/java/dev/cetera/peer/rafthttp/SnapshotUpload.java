@@ -1,8 +1,8 @@
 package dev.cetera.peer.rafthttp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cetera.golang.GoDuration;
 import com.google.protobuf.ByteString;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.peer.client.PeerHttpClient;
