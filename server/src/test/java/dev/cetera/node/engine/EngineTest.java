@@ -590,7 +590,9 @@ class EngineTest {
     }
 
     private static List<String> lacking(LogLines log) {
-        return log.lines.stream().filter(line -> line.contains("out of disk space")).toList();
+        return log.lines.stream()
+                .filter(line -> line.contains("out of disk space"))
+                .toList();
     }
 
     @Test
