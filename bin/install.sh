@@ -28,3 +28,30 @@ conda_install() {
 install_jdk() {
   apt_install "openjdk-$1-jdk-headless" || conda_install "$2" "openjdk=$1"
 }
+
+# Installs the Debian packages of the given programs that are missing, or says which they are.
+install_missing() {
+  local packages=() had_server=yes program
+  for program in "$@"; do
+    command -v "$program" >/dev/null && continue
+    case $program in
+      etcd) packages+=(etcd-server) had_server=no ;;
+      etcdctl) packages+=(etcd-client) ;;
+      *) packages+=("$program") ;;
+    esac
+  done
+  [ ${#packages[@]} -gt 0 ] || return 0
+  apt_install "${packages[@]}" ||
+    die "The tests need $* on the PATH (etcd 3.4). On Debian: sudo apt-get install ${packages[*]}"
+  # Debian starts the service at once, on 2379. Nobody here asked for it.
+  if [ $had_server = no ] && [ -d /run/systemd/system ]; then
+    systemctl disable --now --quiet etcd || true
+  elif [ $had_server = no ] && [ -x /etc/init.d/etcd ]; then
+    /etc/init.d/etcd stop >/dev/null || true
+  fi
+}
+
+# Runs the go command $1 at low priority. Every call has the same compiler flags, so that all share one build cache.
+go_tool() {
+  CGO_ENABLED=0 GOWORK=off nice go "$1" -trimpath -buildvcs=false -gcflags=all=-dwarf=false "${@:2}"
+}

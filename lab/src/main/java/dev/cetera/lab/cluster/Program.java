@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 /// @param environment variables set for it beside the inherited ones
 public record Program(String name, List<String> command, Map<String, String> environment) {
     private static final Pattern VERSION = Pattern.compile("etcd Version: (\\d+\\.\\d+\\.\\d+)");
+    private static final Pattern RELEASE = Pattern.compile("etcd-(\\d+\\.\\d+)");
 
     /// Guarded by the class.
     private static boolean rehearsed;
@@ -38,12 +39,21 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program("etcd", List.of("etcd"), Map.of());
     }
 
-    /// "cetera", "etcd", or the path of a program that takes etcd's flags.
+    /// The Go etcd of a minor release, "3.2" to "3.7". See [ReferencePrograms].
+    public static Program etcd(String release) {
+        String name = "etcd-" + release;
+        return new Program(name, List.of(ReferencePrograms.path(name, "etcd").toString()), Map.of());
+    }
+
+    /// "cetera", "etcd", a release such as "etcd-3.6", or the path of a program that takes etcd's flags.
     public static Program named(String name) {
         return switch (name) {
             case "cetera" -> cetera();
             case "etcd" -> etcd();
-            default -> new Program(name, List.of(name), Map.of());
+            default -> {
+                var release = RELEASE.matcher(name);
+                yield release.matches() ? etcd(release.group(1)) : new Program(name, List.of(name), Map.of());
+            }
         };
     }
 
@@ -85,10 +95,13 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /// Real etcds of other versions than the path's: one for each folder, separated by colons, that the
-    /// variable `CETERA_ETCD_BINARIES` names. Each folder holds an `etcd`. Empty where the variable is not
-    /// set.
+    /// variable `CETERA_ETCD_BINARIES` names. Each folder holds an `etcd`. Without the variable, the
+    /// reference programs of 3.2 and 3.3.
     public static List<Program> moreEtcds() {
-        String folders = Objects.requireNonNullElse(System.getenv("CETERA_ETCD_BINARIES"), "");
+        String folders = System.getenv("CETERA_ETCD_BINARIES");
+        if (folders == null) {
+            return List.of(etcd("3.2"), etcd("3.3"));
+        }
         var found = new ArrayList<Program>();
         for (String folder : folders.split(File.pathSeparator, -1)) {
             if (!folder.isBlank()) {

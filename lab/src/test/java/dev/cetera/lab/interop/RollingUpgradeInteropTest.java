@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A cluster under constant writes whose processes are replaced one by one, as etcd's upgrade guide has it:
-/// ours by the etcd 3.4 of the path, and every etcd of 3.2 or 3.3 that `CETERA_ETCD_BINARIES` names by ours.
+/// ours by the etcd 3.4 of the path, and every etcd of 3.2 or 3.3 among [Program#moreEtcds] by ours.
 @Tag("interop")
 class RollingUpgradeInteropTest {
     /// Shows that the service went on, however busy the machine is. That leadership is handed over, the logs tell.
