@@ -1,8 +1,8 @@
 package dev.cetera.config;
 
-import dev.cetera.version.Version;
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package dev.cetera.embed;
 
-import dev.cetera.version.Version;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
@@ -14,6 +13,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
+import dev.cetera.version.Version;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

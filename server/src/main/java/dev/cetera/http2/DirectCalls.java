@@ -2,6 +2,7 @@ package dev.cetera.http2;
 
 import dev.cetera.rpc.DirectConnection.Frames;
 import io.grpc.Attributes;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class DirectCalls {
     /// Between two looks at the deadlines, each of which goes through all calls.
     private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final Status EXPIRED = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     private final ChannelHandlerContext ctx;
     private final DirectServices served;
@@ -77,6 +80,11 @@ final class DirectCalls {
         if (call == null || length < 0 || last.getByte(at) != 0 || last.getInt(at + 1) != length) {
             return false;
         }
+        if (call.isTimed && System.nanoTime() - call.deadlineNanos >= 0) {
+            calls.remove(stream);
+            expire(stream);
+            return true;
+        }
         var request = new byte[length];
         last.getBytes(at + Frames.PREFIX_BYTES, request);
         served.received().accept(length);
@@ -92,7 +100,7 @@ final class DirectCalls {
         var call = calls.get(stream);
         return call == null
                 ? null
-                : Objects.requireNonNull(calls.remove(stream).headers()).again();
+                : Objects.requireNonNull(calls.remove(stream).headers()).again(call.deadlineNanos - System.nanoTime());
     }
 
     /// A message is about to be sent on a stream piece by piece.
@@ -102,9 +110,9 @@ final class DirectCalls {
         }
     }
 
-    /// gRPC holds a ping against the client until it sees an answer.
-    void pingCounted() {
-        answers.nextInSight();
+    /// Ends a call whose deadline passed before its request was complete. Its service never sees the request.
+    void expire(int stream) {
+        answers.refuse(stream, EXPIRED);
     }
 
     /// A stream is closed, by whomever, or about to be.

@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import dev.cetera.rpc.DirectConnection.Frames;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
 import io.netty.channel.ChannelFuture;
@@ -40,7 +41,6 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     private final Runnable send = this::send;
     private List<DirectCall<?, ?>> ready = new ArrayList<>();
     private boolean sending;
-    private boolean nextInSight;
 
     /// @param ctx     of the `connection`
     /// @param counter of the bytes of messages
@@ -61,9 +61,9 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// Has the next answer go through the encoder, where gRPC sees it.
-    void nextInSight() {
-        nextInSight = true;
+    /// Ends a call with a status, before it has reached its service.
+    void refuse(int stream, Status status) {
+        write(stream, GrpcResponseHeaders.only(status), true);
     }
 
     /// Sends the headers of an answer whose message others send.
@@ -127,8 +127,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
             if (stream != null
                     && call.isShort()
                     && size <= Math.min(window - bytes, flow.windowSize(stream))
-                    && !stream.isResetSent()
-                    && !nextInSight) {
+                    && !stream.isResetSent()) {
                 framed.add(call);
                 bytes += size;
             }
@@ -201,7 +200,6 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
             return;
         }
         var data = call.takeData();
-        nextInSight = false;
         call.answered();
         if (data != null) {
             counter.accept(data.readableBytes() - Frames.PREFIX_BYTES);

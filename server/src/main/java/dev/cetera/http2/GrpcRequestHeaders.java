@@ -70,6 +70,12 @@ record GrpcRequestHeaders(
         return new GrpcRequestHeaders(method, timeoutNanos, heeded);
     }
 
+    /// The timeout of any call, or [#NO_TIMEOUT] if it has none that can be parsed.
+    static long timeoutNanos(Http2Headers request) {
+        long nanos = nanos(request.get(TIMEOUT));
+        return nanos == ODD_TIMEOUT ? NO_TIMEOUT : nanos;
+    }
+
     private static boolean areUsual(Http2Headers request) {
         var type = request.get(HttpHeaderNames.CONTENT_TYPE);
         var encoding = request.get(ENCODING);
@@ -121,14 +127,16 @@ record GrpcRequestHeaders(
     }
 
     /// For gRPC, when it is to have the call after all.
-    Http2Headers again() {
+    ///
+    /// @param remainingNanos until the deadline, if the call has one
+    Http2Headers again(long remainingNanos) {
         var request = new DefaultHttp2Headers(false)
                 .method(HttpMethod.POST.asciiName())
                 .path(new AsciiString("/" + method))
                 .add(HttpHeaderNames.CONTENT_TYPE, GRPC)
                 .add(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS);
         if (timeoutNanos != NO_TIMEOUT) {
-            long millis = Math.ceilDiv(timeoutNanos, TimeUnit.MILLISECONDS.toNanos(1));
+            long millis = Math.ceilDiv(Math.max(0, remainingNanos), TimeUnit.MILLISECONDS.toNanos(1));
             request.add(TIMEOUT, new AsciiString(millis + "m"));
         }
         for (int i = 0; i < heeded.length; i++) {

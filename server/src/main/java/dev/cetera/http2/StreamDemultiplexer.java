@@ -21,6 +21,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
+import java.util.Objects;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -42,28 +43,34 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final Attributes attributes;
     private final IntObjectMap<HttpStreamChannel> pages = new IntObjectHashMap<>();
     private final ConnectionDeadline settings;
+    private final PingPolicy pings;
+
+    /// Of the calls that grpc-java has, by [System#nanoTime]. It cancels an expired call asynchronously, and until then
+    /// would still deliver requests.
+    private final IntObjectMap<Long> deadlines = new IntObjectHashMap<>();
+
     private int settingsRead;
     /// From the first request on.
     private @Nullable DirectCalls direct;
-    /// Since the last call ended, or the connection began.
-    private boolean pinged;
 
     public StreamDemultiplexer(
             Channel channel,
             GrpcHttp2ConnectionHandler connection,
             ListenerContext lines,
-            @Nullable SSLSession session) {
+            @Nullable SSLSession session,
+            long minPingNanos) {
         super(connection.decoder().frameListener());
         this.http2StreamWriter = new Http2StreamWriter(connection, lines, this);
         this.attributes = attributes(channel, http2StreamWriter, session);
         this.connection = connection;
         this.lines = lines;
+        this.pings = new PingPolicy(minPingNanos);
         this.session = session;
         this.settings = new ConnectionDeadline(lines.times().firstBytesMillis());
         connection.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                pinged = false;
+                deadlines.remove(stream.id());
                 var page = pages.remove(stream.id());
                 if (page != null) {
                     page.ended();
@@ -124,6 +131,8 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         var begun = pages.get(streamId);
         if (begun != null) {
             begun.trailers(endStream);
+        } else if (isExpired(streamId)) {
+            return; // trailers of a call that is over
         } else if (session == null || isGrpc(headers)) {
             leaveToGrpc(ctx, streamId);
             if (endStream || !direct.take(streamId, headers)) {
@@ -151,9 +160,22 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     /// Of priorities and padding it wants to know nothing.
     private void tellGrpc(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream)
             throws Http2Exception {
+        long timeoutNanos = GrpcRequestHeaders.timeoutNanos(headers);
+        if (timeoutNanos != GrpcRequestHeaders.NO_TIMEOUT) {
+            deadlines.put(streamId, Long.valueOf(System.nanoTime() + timeoutNanos));
+        }
+        if (isExpired(streamId)) {
+            Objects.requireNonNull(direct).expire(streamId);
+            return;
+        }
         http2StreamWriter.begin(ctx, streamId);
         super.onHeadersRead(ctx, streamId, headers, 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, 0, endStream);
         http2StreamWriter.begun();
+    }
+
+    private boolean isExpired(int streamId) {
+        var deadline = deadlines.get(streamId);
+        return deadline != null && System.nanoTime() - deadline >= 0;
     }
 
     private static boolean isGrpc(Http2Headers headers) {
@@ -179,6 +201,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             return page.data(data, endOfStream) + padding;
         }
         leaveToGrpc(ctx, streamId);
+        if (isExpired(streamId)) {
+            return data.readableBytes() + padding;
+        }
         return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
 
@@ -191,17 +216,13 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         super.onRstStreamRead(ctx, streamId, errorCode);
     }
 
-    /// Has gRPC count those pings that etcd counts: none by TLS, where Go's HTTP server takes them, and in the
-    /// clear all but the first behind a call. Netty has answered by now.
+    /// Counts the pings that etcd counts: none over TLS, where Go's HTTP server takes them. Netty has responded by now.
     @Override
     public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
-        if (session == null && pinged) {
-            super.onPingRead(ctx, data);
-            if (direct != null) {
-                direct.pingCounted();
-            }
+        if (session == null) {
+            pings.onPing(ctx, connection.connection().numActiveStreams() > 0, direct != null);
         }
-        pinged = true;
+        super.onPingRead(ctx, data);
     }
 
     @Override

@@ -54,9 +54,10 @@ public final class MuxListener implements AutoCloseable {
     /// calls of all who share it: so it is more than proxies let through when nothing is configured.
     private static final int MAX_METADATA_BYTES = 64 * 1024;
 
-    /// Requests are taken as they are, as by etcd: a few compressed bytes could turn into the largest message.
-    private static final DecompressorRegistry AS_THEY_ARE =
-            DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
+    /// Requests may be compressed with gzip. Responses never are.
+    private static final DecompressorRegistry DECOMPRESSORS = DecompressorRegistry.emptyInstance()
+            .with(Codec.Identity.NONE, false)
+            .with(new LazyGzip(), false);
 
     /// Calls that a client may give up within some time: a thousand a second, all of them at once if need be.
     /// More is an attack, because a call that is begun and given up costs the client nothing.
@@ -223,7 +224,9 @@ public final class MuxListener implements AutoCloseable {
             KeepAlive keepAlive,
             ListenerContext lines,
             DeferredRegistry services) {
-        var credentials = InternalNettyServerCredentials.create(ProtocolDetector.negotiator(lines, address.guard()));
+        long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
+        var credentials = InternalNettyServerCredentials.create(
+                ProtocolDetector.negotiator(lines, address.guard(), minPingNanos));
         var channels = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
@@ -236,7 +239,7 @@ public final class MuxListener implements AutoCloseable {
                 .directExecutor()
                 .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) REFUSABLE * maxMessageBytes))
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
-                .decompressorRegistry(AS_THEY_ARE)
+                .decompressorRegistry(DECOMPRESSORS)
                 .maxRstFramesPerWindow(MOST_RESETS, RESETS_SECONDS)
                 .handshakeTimeout(1, TimeUnit.DAYS) // the sniffer has its own, which counts from when the port is open
                 .fallbackHandlerRegistry(services);
@@ -267,8 +270,8 @@ public final class MuxListener implements AutoCloseable {
     }
 
     private static void pings(NettyServerBuilder builder, KeepAlive keepAlive) {
-        long minTime = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
-        builder.permitKeepAliveTime(minTime, TimeUnit.NANOSECONDS).permitKeepAliveWithoutCalls(false);
+        // The clients' pings are limited by PingPolicy, not by grpc-java.
+        builder.permitKeepAliveTime(0, TimeUnit.NANOSECONDS).permitKeepAliveWithoutCalls(true);
         if (keepAlive.intervalNanos() > 0 && keepAlive.timeoutNanos() > 0) {
             builder.keepAliveTime(keepAlive.intervalNanos(), TimeUnit.NANOSECONDS)
                     .keepAliveTimeout(keepAlive.timeoutNanos(), TimeUnit.NANOSECONDS);

@@ -1,6 +1,7 @@
 package dev.cetera.listener;
 
 import dev.cetera.http.HttpPipeline;
+import dev.cetera.http2.IdleStreamFilter;
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.http2.StreamDemultiplexer;
 import dev.cetera.http2.StreamResetEncoder;
@@ -35,10 +36,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
     private final ListenerContext lines;
     private final @Nullable SSLSession session;
+    private final long minPingNanos;
     private final ConnectionDeadline deadline;
     private boolean decided;
 
-    private ProtocolDetector(GrpcHttp2ConnectionHandler grpc, ListenerContext lines, @Nullable SSLSession session) {
+    private ProtocolDetector(
+            GrpcHttp2ConnectionHandler grpc, ListenerContext lines, @Nullable SSLSession session, long minPingNanos) {
+        this.minPingNanos = minPingNanos;
         this.grpc = grpc;
         this.lines = lines;
         this.session = session;
@@ -46,7 +50,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     /// In the place of gRPC's own negotiator.
-    static ProtocolNegotiator negotiator(ListenerContext lines, ListenerSecurity listenerSecurity) {
+    static ProtocolNegotiator negotiator(ListenerContext lines, ListenerSecurity listenerSecurity, long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override
@@ -60,7 +64,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                         listenerSecurity,
                         lines,
                         Protocols.HTTP_1_AND_2,
-                        session -> new ProtocolDetector(grpc, lines, session));
+                        session -> new ProtocolDetector(grpc, lines, session, minPingNanos));
             }
 
             @Override
@@ -122,13 +126,14 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return; // the connection ended while it waited
         }
         lines.grpc().add(ctx.channel());
-        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session);
+        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session, minPingNanos);
         grpc.decoder().frameListener(streamDemultiplexer);
         streamDemultiplexer.await(ctx);
         ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
         ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(
                 InternalProtocolNegotiationEvent.getDefault(), streamDemultiplexer.attributes()));
         StreamResetEncoder.takeOver(grpc);
+        ctx.pipeline().addAfter(ctx.name(), null, new IdleStreamFilter());
         ctx.pipeline().remove(this); // hands on what it has read
     }
 

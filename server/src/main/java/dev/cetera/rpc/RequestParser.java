@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -65,7 +66,10 @@ public final class RequestParser {
     /// @param limit largest size
     public static byte[] read(InputStream in, int limit) throws StatusException {
         try {
-            int size = in.available(); // gRPC has all of it, and none is compressed
+            if (!(in instanceof KnownLength)) {
+                return decompress(in, limit);
+            }
+            int size = in.available(); // gRPC has all of it
             if (size > limit) {
                 return tooLarge(size, limit);
             }
@@ -75,6 +79,23 @@ public final class RequestParser {
                     .withDescription("grpc: " + broken.getMessage())
                     .asException();
         }
+    }
+
+    /// Stops at the limit, because a few compressed bytes can expand a thousandfold.
+    private static byte[] decompress(InputStream in, int limit) throws StatusException {
+        try {
+            var bytes = in.readNBytes(limit);
+            if (in.read() < 0) {
+                return bytes;
+            }
+        } catch (IOException damaged) {
+            throw Status.INTERNAL
+                    .withDescription("grpc: failed to decompress the received message: " + damaged.getMessage())
+                    .asException();
+        }
+        throw Status.RESOURCE_EXHAUSTED
+                .withDescription("grpc: received message after decompression larger than max " + limit)
+                .asException();
     }
 
     private static byte[] tooLarge(int size, int limit) throws StatusException {

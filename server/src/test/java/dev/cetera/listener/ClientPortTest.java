@@ -27,7 +27,6 @@ import dev.cetera.testkit.Await;
 import io.grpc.InternalChannelz;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -367,11 +366,11 @@ final class ClientPortTest {
     }
 
     @Test
-    void aCompressedRequestIsRefusedAsByEtcd() {
+    void aCompressedRequestIsServed() {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
         var compressing = KVGrpc.newBlockingStub(server.channel()).withCompression("gzip");
-        var refused = catchThrowableOfType(StatusRuntimeException.class, () -> compressing.put(put));
-        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
+        assertThat(compressing.put(put).hasHeader()).isTrue();
+        assertThat(server.node.seen).containsExactly(put);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.cetera.rpc.interceptor;
 
+import dev.cetera.rpc.ByteArrayMessage;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -11,7 +12,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 
 /// Makes generated services parse requests like all other services, so that an oversized or malformed request is
@@ -54,7 +54,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
                 return;
             }
             try {
-                super.onMessage((Q) new ByteArrayInputStream(RequestParser.read((InputStream) message, limit)));
+                super.onMessage((Q) new ByteArrayMessage(RequestParser.read((InputStream) message, limit)));
             } catch (StatusException tooLarge) {
                 refuse(tooLarge.getStatus());
             } catch (StatusRuntimeException unreadable) {
