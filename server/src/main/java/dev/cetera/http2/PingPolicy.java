@@ -19,7 +19,8 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     private static final int MAX_STRIKES = 2;
     private static final int TYPE_OFFSET = 3;
 
-    /// After a response: one with which clients estimate the bandwidth, and one that starts a new interval.
+    /// After a response: one with which clients estimate the bandwidth, and, while calls are open, one that starts a
+    /// new interval.
     private static final int FREE_PINGS = 2;
 
     /// The minimum interval on a connection without calls.
@@ -27,7 +28,9 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
 
     private final long minIntervalNanos;
     private boolean watching;
-    private int freePings;
+    /// Since the last response, up to [#FREE_PINGS].
+    private int pings;
+
     private long acceptedNanos;
     private int strikes;
     private int bytesToNextHeader;
@@ -39,17 +42,15 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     /// Counts a ping.
     ///
     /// @param ctx of the HTTP/2 handler
-    /// @param hasServed whether the connection has had any call
     /// @throws Http2Exception if it is one too many
-    void onPing(ChannelHandlerContext ctx, boolean hasCalls, boolean hasServed) throws Http2Exception {
+    void onPing(ChannelHandlerContext ctx, boolean hasCalls) throws Http2Exception {
         if (!watching) {
             watching = true;
-            freePings = hasServed ? FREE_PINGS : 1;
             ctx.pipeline().addBefore(ctx.name(), null, this);
         }
         long now = System.nanoTime();
-        if (freePings > 0 || now - acceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
-            freePings = Math.max(0, freePings - 1);
+        if (pings < (hasCalls ? FREE_PINGS : 1) || now - acceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
+            pings = Math.min(FREE_PINGS, pings + 1);
             acceptedNanos = now;
         } else if (++strikes > MAX_STRIKES) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too_many_pings");
@@ -64,7 +65,7 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
             while (at + FRAME_HEADER_LENGTH <= out.writerIndex()) {
                 byte type = out.getByte(at + TYPE_OFFSET);
                 if (type == Http2FrameTypes.DATA || type == Http2FrameTypes.HEADERS) {
-                    freePings = FREE_PINGS;
+                    pings = 0;
                     strikes = 0;
                 }
                 at += FRAME_HEADER_LENGTH + out.getUnsignedMedium(at);

@@ -220,7 +220,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
         if (session == null) {
-            pings.onPing(ctx, connection.connection().numActiveStreams() > 0, direct != null);
+            pings.onPing(ctx, connection.connection().numActiveStreams() > 0);
         }
         super.onPingRead(ctx, data);
     }

@@ -83,7 +83,7 @@ final class ClientQuirksTest {
         assertThat(new String(frame.payload(), US_ASCII)).endsWith("too_many_pings");
     }
 
-    /// Two pings after a response are free, and two strikes are tolerated.
+    /// On an open stream two pings after a response are free, and two strikes are tolerated.
     @Test
     void dataOnAnOpenStreamResetsPingStrikes() throws Exception {
         var renewal =
@@ -100,7 +100,7 @@ final class ClientQuirksTest {
     void fastPathResponsesResetPingStrikesUntilTheyStop() throws Exception {
         for (int stream = 1; stream < 9; stream += 2) {
             assertThat(put(stream)).isEqualTo("0");
-            ping(4);
+            ping(3);
         }
         assertNextPingIsOneTooMany();
     }
