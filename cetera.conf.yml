@@ -12,24 +12,24 @@ name: default
 data-dir: ""
 # Separate directory for the WAL, for example on a dedicated disk; "" keeps it in the data directory.
 wal-dir: ""
-# Number of applied entries between raft snapshots.
-snapshot-count: 100000
+# Number of applied entries between raft snapshots. Unless set, it is 10000 from release 3.6.
+# snapshot-count: 100000
 # Heartbeat interval in milliseconds; about the round-trip time to the farthest member.
 heartbeat-interval: 100
 # Election timeout in milliseconds; at least five heartbeat intervals, at most 50000.
 election-timeout: 1000
 # Shorten the first election timeout after a start.
 initial-election-tick-advance: true
-# Use Raft's pre-vote phase, so that a rejoining member does not disrupt the leader (from etcd 3.4).
-pre-vote: false
+# Use Raft's pre-vote phase, so that a rejoining member does not disrupt the leader. Unless set, it is true from release 3.5.
+# pre-vote: false
 # URLs to listen on for peers and for clients. Hosts must be IP addresses or localhost.
 listen-peer-urls: http://localhost:2380
 listen-client-urls: http://localhost:2379
 # Number of snapshot files and WAL files to keep; 0 keeps all.
 max-snapshots: 5
 max-wals: 5
-# Comma-separated origins allowed by CORS; * allows any.
-cors: ""
+# Comma-separated origins allowed by CORS; * allows any. Unless set, it is * from release 3.4.
+# cors: ""
 # Comma-separated host names accepted in HTTP requests without TLS; * accepts any (from etcd 3.4).
 host-whitelist: "*"
 # Backend size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value means no limit.
@@ -45,6 +45,45 @@ grpc-keepalive-min-time: 5000000000
 # Interval and timeout of server pings, in nanoseconds; 0 for either disables them.
 grpc-keepalive-interval: 7200000000000
 grpc-keepalive-timeout: 20000000000
+
+# ---- Network ----
+
+# URLs for HTTP client traffic; if set, listen-client-urls serves only gRPC.
+listen-client-http-urls: ""
+# Serve the JSON gateway.
+enable-grpc-gateway: true
+# Maximum number of concurrent streams on one client connection.
+max-concurrent-streams: 4294967295
+# SO_REUSEADDR and SO_REUSEPORT on listeners.
+socket-options:
+  reuse-address: false
+  reuse-port: false
+# Timeouts of peer connections, in nanoseconds; at least 5 seconds. etcd accepts them only as flags.
+raft-read-timeout: 5000000000
+raft-write-timeout: 5000000000
+# Interval of progress notifications on idle watches, in nanoseconds; at least 100000000, and 0 means the default.
+watch-progress-notify-interval: 600000000000
+
+# ---- Storage ----
+
+# Longest time between backend commits, in nanoseconds, and number of pending changes that starts one; 0 means the default.
+backend-batch-interval: 0
+backend-batch-limit: 0
+# Free space in the backend, in MiB, from which it is defragmented at startup; 0 disables this.
+bootstrap-defrag-threshold-megabytes: 0
+# Revisions in one compaction batch, and pause between batches in nanoseconds; 0 means the default.
+compaction-batch-limit: 0
+compaction-sleep-interval: 0
+# Number of entries retained after a snapshot for slow followers.
+snapshot-catchup-entries: 5000
+# Lock the backend file in memory.
+memory-mlock: false
+# Interval at which the leader compares key hashes with its peers, in nanoseconds; 0 disables the check.
+corrupt-check-time: 0
+# Interval at which the leader compares compaction hashes, in nanoseconds, with the feature gate CompactHashCheck.
+compact-hash-check-time: 60000000000
+# Stage of the removal of the v2 store.
+v2-deprecation: not-yet
 
 # ---- Cluster ----
 
@@ -72,6 +111,10 @@ discovery: ""
 discovery-fallback: proxy
 discovery-proxy: ""
 discovery-srv: ""
+discovery-config:
+  token: ""
+  client:
+    endpoints: []
 
 # ---- v2 proxy (not implemented; keep the defaults) ----
 
@@ -86,6 +129,8 @@ proxy-read-timeout: 0
 
 # TLS for clients. client-cert-auth requires client certificates signed by trusted-ca-file. auto-tls generates a self-signed
 # certificate. ca-file is the deprecated name of trusted-ca-file, and also makes client certificates mandatory.
+# client-cert-file and client-key-file are for outgoing connections. allowed-cn and allowed-hostname list the common names
+# and SANs of which a certificate must have one; an empty list accepts any.
 client-transport-security:
   cert-file: ""
   key-file: ""
@@ -93,7 +138,11 @@ client-transport-security:
   trusted-ca-file: ""
   auto-tls: false
   ca-file: ""
-# TLS for peers, with the same keys.
+  client-cert-file: ""
+  client-key-file: ""
+  allowed-cn: []
+  allowed-hostname: []
+# TLS for peers, with the same keys. skip-client-san-verification does not check a peer's address against its certificate.
 peer-transport-security:
   cert-file: ""
   key-file: ""
@@ -101,19 +150,27 @@ peer-transport-security:
   trusted-ca-file: ""
   auto-tls: false
   ca-file: ""
-# Certificate revocation lists. etcd accepts these two settings and the next two only as flags.
+  client-cert-file: ""
+  client-key-file: ""
+  allowed-cn: []
+  allowed-hostname: []
+  skip-client-san-verification: false
+# Certificate revocation lists. etcd accepts these two settings only as flags.
 client-crl-file: ""
 peer-crl-file: ""
-# Common name required in peer certificates; "" accepts any.
-peer-cert-allowed-cn: ""
-# Do not check a peer's address against its certificate.
-experimental-peer-skip-client-san-verification: false
+# Lowest and highest TLS version: TLS1.2 or TLS1.3.
+tls-min-version: TLS1.2
+tls-max-version: ""
+# Validity of generated certificates, in years.
+self-signed-cert-validity: 1
 # TLS cipher suites, by their Go names; an empty list uses the JDK's defaults.
 cipher-suites: []
 # Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256.
 auth-token: simple
 # Seconds after which an unused simple token expires.
 auth-token-ttl: 300
+# Cost of new password hashes, from 4 to 31.
+bcrypt-cost: 10
 
 # ---- Logging and monitoring ----
 
@@ -123,6 +180,20 @@ debug: false
 log-package-levels: ""
 # default, stdout or stderr; default is the journal under systemd, otherwise stderr.
 log-output: default
+# zap for structured logs or capnslog for text; "" selects zap from release 3.5.
+logger: ""
+# Format of structured logs: json or console.
+log-format: json
+# debug, info, warn, error, panic or fatal.
+log-level: info
+# Any of stderr, stdout, systemd/journal and file paths, or default alone.
+log-outputs: [default]
+# Rotate the one file in log-outputs: at maxsize MiB, retaining maxbackups old files for maxage days (0 means no limit).
+enable-log-rotation: false
+log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
+# Times to apply a request and to serve a unary RPC above which a warning is logged, in nanoseconds.
+warning-apply-duration: 100000000
+warning-unary-request-duration: 300000000
 # Enable profiling without debug logging.
 enable-pprof: false
 # basic, or extensive to add gRPC latency histograms.
@@ -134,15 +205,9 @@ listen-metrics-urls: ""
 
 # Remove all other members and continue alone. Use it for one start only, after a permanent loss of quorum.
 force-new-cluster: false
-# Compare key hashes with the peers before serving.
-experimental-initial-corrupt-check: false
-# Interval at which the leader compares key hashes with its peers, in nanoseconds; 0 disables the check.
-experimental-corrupt-check-time: 0
-# The only supported gate is "InitialCorruptCheck=true", equivalent to experimental-initial-corrupt-check (from etcd 3.6).
+# Never sync files to disk. A power loss or kernel crash loses or corrupts data.
+unsafe-no-fsync: false
+# Feature gates as one string, such as "InitialCorruptCheck=true,LeaseCheckpoint=true". See docs/flags.md.
 feature-gates: ""
-# Interval of progress notifications on idle watches, in nanoseconds; at least 100000000, and 0 means the default. The first
-# name is etcd 3.6's. The second is that of 3.4 and 3.5, and wins if both are set.
-watch-progress-notify-interval: 600000000000
-experimental-watch-progress-notify-interval: 600000000000
 # Part of the v2 API, which is not implemented; keep the default.
 experimental-enable-v2v3: ""

@@ -505,8 +505,7 @@ public record Config(
 
     /// As in etcd, 0 and negative values select the default.
     private static long progressIntervalNanos(Flags flags) {
-        var older = "experimental-watch-progress-notify-interval";
-        long nanos = flags.durationNanos(flags.isChanged(older) ? older : "watch-progress-notify-interval");
+        long nanos = flags.durationNanos("watch-progress-notify-interval");
         return nanos <= 0 ? DEFAULT_PROGRESS_NANOS : Math.max(nanos, MIN_PROGRESS_NANOS);
     }
 
@@ -515,9 +514,7 @@ public record Config(
                 tls(flags, "", "client-"),
                 tls(flags, "peer-", "peer-"),
                 flags.text("peer-cert-allowed-cn"),
-                flags.bool("experimental-peer-skip-client-san-verification")
-                        ? PeerAddress.ANY
-                        : PeerAddress.MUST_BE_NAMED,
+                flags.bool("peer-skip-client-san-verification") ? PeerAddress.ANY : PeerAddress.MUST_BE_NAMED,
                 FlagValues.list(flags.text("cipher-suites")),
                 flags.text("auth-token"),
                 flags.number("auth-token-ttl"));
@@ -540,8 +537,7 @@ public record Config(
                 flags.bool("force-new-cluster") ? Restart.ALONE : Restart.AS_MEMBER,
                 flags.bool("strict-reconfig-check") ? Caution.STRICT : Caution.NONE,
                 flags.bool("pre-vote"),
-                flags.bool("experimental-initial-corrupt-check")
-                        || FlagValues.set(flags.text("feature-gates")).contains(FlagReader.INITIAL_CHECK + "=true"),
-                flags.durationNanos("experimental-corrupt-check-time"));
+                Settings.of(flags).gate("InitialCorruptCheck"),
+                flags.durationNanos("corrupt-check-time"));
     }
 }

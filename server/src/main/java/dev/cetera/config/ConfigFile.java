@@ -4,6 +4,7 @@ import dev.cetera.config.FlagSpec.Kind;
 import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.YamlDocument.BadFile;
 import dev.cetera.config.YamlDocument.Value;
+import dev.cetera.golang.GoStrconv;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,12 +36,22 @@ final class ConfigFile {
         }
     }
 
-    /// The keys of a section, with the flags that they stand for.
+    /// The keys of a TLS section whose flags have no key at the top level.
     private static final List<String> GUARDED =
             List.of("ca-file", "cert-file", "key-file", "client-cert-auth", "trusted-ca-file", "auto-tls");
 
-    private static final Map<String, String> SECTIONS =
-            Map.of("client-transport-security", "", "peer-transport-security", "peer-");
+    /// A nested mapping of the file.
+    ///
+    /// @param type     the Go type, for errors
+    /// @param keys     the flag for each key
+    /// @param sections the mappings inside this one
+    private record Section(String type, Map<String, String> keys, Map<String, Section> sections) {}
+
+    private static final Map<String, Section> SECTIONS = Map.of(
+            "client-transport-security", tlsSection("", "client-"),
+            "peer-transport-security", tlsSection("peer-", "peer-"),
+            "socket-options", section("transport.SocketOpts", "socket-", Map.of(), "reuse-address", "reuse-port"),
+            "discovery-config", discoverySection());
     /// Read in a second pass by another part of etcd, which takes any scalar for a string.
     private static final Set<String> PROXY = Set.of(
             "proxy",
@@ -63,12 +74,61 @@ final class ConfigFile {
         for (var spec : flags.known()) {
             known.put(spec.name(), spec);
         }
-        for (var prefix : SECTIONS.values()) {
+        for (var prefix : List.of("", "peer-")) {
             GUARDED.forEach(key -> known.remove(prefix + key));
         }
+        known.put("experimental-snapshot-catch-up-entries", flags.spec("experimental-snapshot-catchup-entries"));
         known.remove("config-file");
         known.remove("version");
         known.values().removeIf(spec -> spec.kind() == Kind.RETIRED);
+    }
+
+    private static Section section(String type, String prefix, Map<String, Section> sections, String... keys) {
+        var names = new HashMap<String, String>();
+        for (var key : keys) {
+            names.put(key, prefix + key);
+        }
+        return new Section(type, names, sections);
+    }
+
+    private static Section tlsSection(String prefix, String side) {
+        var names = new HashMap<String, String>();
+        GUARDED.forEach(key -> names.put(key, prefix + key));
+        names.put("client-cert-file", prefix + "client-cert-file");
+        names.put("client-key-file", prefix + "client-key-file");
+        names.put("allowed-cn", side + "cert-allowed-cn");
+        names.put("allowed-hostname", side + "cert-allowed-hostname");
+        if (!prefix.isEmpty()) {
+            names.put("skip-client-san-verification", "peer-skip-client-san-verification");
+        }
+        return new Section("embed.securityConfig", names, Map.of());
+    }
+
+    private static Section discoverySection() {
+        var prefix = "discovery-";
+        var secure = section(
+                "clientv3.SecureConfig",
+                prefix,
+                Map.of(),
+                "cert",
+                "key",
+                "cacert",
+                "insecure-transport",
+                "insecure-skip-tls-verify");
+        var auth = new Section(
+                "clientv3.AuthConfig",
+                Map.of("username", "discovery-user", "password", "discovery-password"),
+                Map.of());
+        var client = section(
+                "clientv3.ConfigSpec",
+                prefix,
+                Map.of("secure", secure, "auth", auth),
+                "endpoints",
+                "dial-timeout",
+                "request-timeout",
+                "keepalive-time",
+                "keepalive-timeout");
+        return section("v3discovery.DiscoveryConfig", prefix, Map.of("client", client), "token");
     }
 
     /// Sets the flags to the values in a file.
@@ -92,17 +152,17 @@ final class ConfigFile {
         // Go's decoder meets the keys in order.
         for (var entry : new TreeMap<>(all).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
-            var prefix = SECTIONS.get(key);
+            var section = SECTIONS.get(key);
             var spec = known.get(key);
-            if (entry.getValue() instanceof Value.Null && (prefix != null || spec != null)) {
+            if (entry.getValue() instanceof Value.Null && (section != null || spec != null)) {
                 continue;
             }
-            if (prefix != null) {
-                section(key, prefix, entry.getValue(), texts);
+            if (section != null) {
+                readSection(OUTER, key, section, entry.getValue(), texts);
             } else if (spec == null) {
                 strange.add(entry.getKey());
             } else if (!PROXY.contains(key)) {
-                texts.put(key, text(spec, OUTER, key, entry.getValue()));
+                texts.put(spec.name(), text(spec, OUTER, key, entry.getValue()));
             }
         }
         for (var entry : new TreeMap<>(all).entrySet()) {
@@ -113,21 +173,29 @@ final class ConfigFile {
             }
         }
         setUrls(texts);
+        setGates(texts.remove(FeatureGate.FLAG));
+        setChoice("v2-deprecation", texts.remove("v2-deprecation"), "v2-deprecation");
         texts.forEach(flags::put);
         setProxy(proxy);
     }
 
-    private void section(String name, String prefix, Value value, Map<String, String> texts) throws BadFile {
+    private void readSection(String outer, String path, Section section, Value value, Map<String, String> texts)
+            throws BadFile {
         if (!(value instanceof Value.Fields(var all))) {
-            throw unfit(value, "struct field " + OUTER + "." + name + " of type embed.securityConfig");
+            throw unfit(value, "struct field " + outer + "." + path + " of type " + section.type());
         }
+        var inner = section.type().substring(section.type().indexOf('.') + 1);
         for (var entry : new TreeMap<>(all).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
-            if (!GUARDED.contains(key)) {
-                strange.add(name + "." + entry.getKey());
-            } else if (!(entry.getValue() instanceof Value.Null)) {
-                var spec = flags.spec(prefix + key);
-                texts.put(spec.name(), text(spec, "securityConfig", name + "." + key, entry.getValue()));
+            var flag = section.keys().get(key);
+            var nested = section.sections().get(key);
+            boolean present = !(entry.getValue() instanceof Value.Null);
+            if (flag == null && nested == null) {
+                strange.add(path + "." + entry.getKey());
+            } else if (present && flag != null) {
+                texts.put(flag, text(flags.spec(flag), inner, path + "." + key, entry.getValue()));
+            } else if (present && nested != null) {
+                readSection(inner, path + "." + key, nested, entry.getValue(), texts);
             }
         }
     }
@@ -136,18 +204,14 @@ final class ConfigFile {
     private static String text(FlagSpec spec, String outer, String key, Value value) throws BadFile {
         var where = "struct field " + outer + "." + key + " of type ";
         boolean proxy = outer.equals(PROXY_OUTER);
-        if (spec.name().equals("cipher-suites")) {
-            if (!(value instanceof Value.Items(var items))) {
-                throw unfit(value, where + "[]string");
-            }
-            var names = new ArrayList<String>();
-            for (var item : items) {
-                names.add(string(item, where, false));
-            }
-            return String.join(",", names);
+        if (key.equals("log-output") && value instanceof Value.Items) {
+            return list(value, where); // a string up to etcd 3.3, a sequence in 3.4
         }
         return switch (spec.kind()) {
-            case STRING, URLS, CHOICE, RETIRED -> string(value, where, proxy);
+            case STRING, URLS, CHOICE, GATES, RETIRED -> string(value, where, proxy);
+            // A key that only Cetera has at the top level also takes the flag's syntax.
+            case LIST ->
+                key.contains("cert-allowed-") && value instanceof Value.Text(var text) ? text : list(value, where);
             case BOOL -> {
                 if (value instanceof Value.Bool(boolean on)) {
                     yield String.valueOf(on);
@@ -158,6 +222,22 @@ final class ConfigFile {
             case INT64 -> number(value, where, "int64");
             case DURATION -> number(value, where, "time.Duration") + "ns";
         };
+    }
+
+    private static String list(Value value, String where) throws BadFile {
+        if (!(value instanceof Value.Items(var items))) {
+            throw unfit(value, where + "[]string");
+        }
+        var elements = new ArrayList<String>();
+        for (var item : items) {
+            var element = string(item, where, false);
+            if (element.contains(",") && where.contains(".allowed-")) {
+                // Split at its comma, the name would allow two other names.
+                throw new BadFile("the allowed name " + GoStrconv.quote(element) + " contains a comma, expected none");
+            }
+            elements.add(element);
+        }
+        return String.join(",", elements);
     }
 
     private static String string(Value value, String where, boolean anyScalar) throws BadFile {
@@ -213,6 +293,7 @@ final class ConfigFile {
         for (var name : List.of(
                 "listen-peer-urls",
                 "listen-client-urls",
+                "listen-client-http-urls",
                 "initial-advertise-peer-urls",
                 "advertise-client-urls",
                 "listen-metrics-urls")) {
@@ -230,6 +311,16 @@ final class ConfigFile {
         }
         if ("".equals(texts.get("initial-cluster-state"))) {
             texts.remove("initial-cluster-state");
+        }
+    }
+
+    private void setGates(@Nullable String text) throws BadFile {
+        try {
+            if (text != null) {
+                flags.set(FeatureGate.FLAG, text);
+            }
+        } catch (BadLiteral bad) {
+            throw new BadFile(String.valueOf(bad.getMessage()));
         }
     }
 

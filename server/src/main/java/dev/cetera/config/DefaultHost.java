@@ -35,10 +35,10 @@ final class DefaultHost {
             var text = "advertising using detected default host " + GoStrconv.quote(host);
             notes.add(new Note(Weight.INFO, "etcdmain", text, Moment.STARTING));
             if (peer) {
-                flags.put(ADVERTISE_PEER, at(host, listenPeer.getFirst()));
+                flags.putDefault(ADVERTISE_PEER, at(host, listenPeer.getFirst()));
             }
             if (client) {
-                flags.put(ADVERTISE_CLIENT, at(host, listenClient.getFirst()));
+                flags.putDefault(ADVERTISE_CLIENT, at(host, listenClient.getFirst()));
             }
         }
         var name = flags.text("name");
@@ -46,7 +46,7 @@ final class DefaultHost {
             var itself = flags.urls(ADVERTISE_PEER).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));
-            flags.put("initial-cluster", itself);
+            flags.putDefault("initial-cluster", itself);
         }
     }
 

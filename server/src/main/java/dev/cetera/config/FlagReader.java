@@ -38,8 +38,6 @@ final class FlagReader {
     private static final long MAX_HOURS = TimeUnit.NANOSECONDS.toHours(Long.MAX_VALUE);
     /// Well below protobuf's limit of 2 GiB, leaving space for the messages that wrap a request.
     private static final long MAX_REQUEST_BYTES = 1_000_000_000;
-    /// The one feature gate of etcd 3.6 that is supported.
-    static final String INITIAL_CHECK = "InitialCorruptCheck";
 
     /// A failed validation, which etcd reports as `error verifying flags`.
     static final class ConflictException extends Exception {
@@ -98,14 +96,17 @@ final class FlagReader {
         } else {
             readFile(flags.text("config-file"));
         }
+        OldNames.resolve(flags, notes);
+        FeatureGate.check(flags, notes);
         checkEtcdRules();
         rejectUnsupported();
+        noteIgnored();
 
         if (flags.text("data-dir").isEmpty()) {
             var dataDir = dataDir();
             var text = "no data-dir provided, using default data-dir ./" + dataDir;
             notes.add(new Note(Weight.WARNING, "etcdmain", text, Moment.STARTING));
-            flags.put("data-dir", dataDir);
+            flags.putDefault("data-dir", dataDir);
         }
         checkLogOutput(flags.text("log-output"));
         var _ = retention(flags);
@@ -129,7 +130,7 @@ final class FlagReader {
         notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
         flags = new Flags(ServerFlags.all());
         // A file has to name the mode; only flags have one by default.
-        flags.put("auto-compaction-mode", "");
+        flags.putDefault("auto-compaction-mode", "");
         try {
             var text = Files.readString(Path.of(path));
             for (var strange : ConfigFile.read(text, flags)) {
@@ -179,7 +180,7 @@ final class FlagReader {
                 throw new FatalConfigException(
                         "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(bad));
             }
-            note(Weight.INFO, "recognized and used environment variable " + variable + "=" + value);
+            note(Weight.INFO, "recognized and used environment variable " + assignment(variable, value));
             if (spec.name().equals("config-file")) {
                 note(Weight.WARNING, variable + " is ignored, use --config-file to load a configuration file");
             }
@@ -193,7 +194,7 @@ final class FlagReader {
                         Weight.WARNING,
                         "recognized environment variable " + variable + ", but unused: shadowed by corresponding flag");
             } else if (variable.startsWith(FlagSpec.VARIABLE_PREFIX)) {
-                note(Weight.WARNING, "unrecognized environment variable " + variable + "=" + value);
+                note(Weight.WARNING, "unrecognized environment variable " + assignment(variable, value));
             }
         });
         try {
@@ -210,6 +211,11 @@ final class FlagReader {
         }
     }
 
+    /// Hides passwords, which charts and images also pass in variables of their own with etcd's prefix.
+    private static String assignment(String variable, String value) {
+        return variable + "=" + (variable.contains("PASSWORD") ? "[hidden]" : value);
+    }
+
     private void note(Weight weight, String text) {
         notes.add(new Note(weight, "pkg/flags", text));
     }
@@ -217,7 +223,8 @@ final class FlagReader {
     // ---- checks, in etcd's order ----
 
     private void checkEtcdRules() throws ConflictException, FatalConfigException {
-        for (var name : List.of("listen-peer-urls", "listen-client-urls", "listen-metrics-urls")) {
+        for (var name :
+                List.of("listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls")) {
             for (var url : flags.urls(name)) {
                 if (!url.isSocketFile() && !url.host().equals("localhost") && !isAddressLiteral(url.host())) {
                     throw contradiction("expected IP in URL for binding (" + url + ")");
@@ -246,6 +253,7 @@ final class FlagReader {
             throw contradiction("multiple discovery or bootstrap flags are set. "
                     + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         }
+        checkV3Discovery(discovery || srv || given);
         checkTiming(flags.number("heartbeat-interval"), flags.number("election-timeout"));
         if (!fromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
             throw new ConflictException(
@@ -254,6 +262,21 @@ final class FlagReader {
                             + "to each connected client.");
         }
         checkMode();
+        if (flags.durationNanos("compact-hash-check-time") <= 0) {
+            throw contradiction("--" + OldNames.given(flags, "compact-hash-check-time") + " must be >0 (set to "
+                    + flags.text("compact-hash-check-time") + ")");
+        }
+    }
+
+    private void checkV3Discovery(boolean otherBootstrap) throws ConflictException {
+        boolean endpoints = flags.isChanged("discovery-endpoints");
+        if (endpoints && otherBootstrap) {
+            throw contradiction("multiple discovery or bootstrap flags are set. Choose one of "
+                    + "\"initial-cluster\", \"discovery\", \"discovery-endpoints\" or \"discovery-srv\"");
+        }
+        if (endpoints != flags.isChanged("discovery-token")) {
+            throw contradiction("both --discovery-token and --discovery-endpoints must be set");
+        }
     }
 
     private static void checkTiming(long heartbeat, long election) throws ConflictException {
@@ -337,23 +360,27 @@ final class FlagReader {
                         + GoStrconv.quote(spec.fallback()));
             }
         }
-        if (flags.durationNanos("experimental-corrupt-check-time") < 0) {
-            throw new FatalConfigException("--experimental-corrupt-check-time="
-                    + flags.text("experimental-corrupt-check-time") + " is negative, expected 0s (never) or more");
-        }
-        for (var gate : FlagValues.set(flags.text("feature-gates"))) {
-            if (!List.of(INITIAL_CHECK + "=true", INITIAL_CHECK + "=false").contains(gate)) {
-                throw new FatalConfigException("--feature-gates=" + gate
-                        + " is not supported by this version, expected " + INITIAL_CHECK + "=true or false");
-            }
+        var name = "corrupt-check-time";
+        if (flags.durationNanos(name) < 0) {
+            throw new FatalConfigException("--" + OldNames.given(flags, name) + "=" + flags.text(name)
+                    + " is negative, expected 0s (never) or more");
         }
         limited("max-txn-ops", Integer.MAX_VALUE);
         limited("max-request-bytes", MAX_REQUEST_BYTES);
     }
 
+    private void noteIgnored() {
+        for (var spec : flags.known()) {
+            if (spec.serving() == FlagSpec.Support.IGNORED && flags.isChanged(spec.name())) {
+                var text = "--" + OldNames.given(flags, spec.name()) + " has no effect in this version, ignoring it";
+                notes.add(new Note(Weight.WARNING, "etcdmain", text));
+            }
+        }
+    }
+
     private boolean isRefused(FlagSpec.Support support) {
         return switch (support) {
-            case SERVED, SETTING -> false;
+            case SERVED, SETTING, IGNORED, RENAMED -> false;
             case REFUSED -> true;
             case REFUSED_AT_FIRST -> isNew();
         };

@@ -21,6 +21,10 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         DURATION,
         URLS,
         CHOICE,
+        /// Comma-separated strings; a sequence in a configuration file.
+        LIST,
+        /// Comma-separated `Gate=bool` pairs. Repeated arguments accumulate.
+        GATES,
         /// A flag of old etcd releases. It accepts any value and has no effect.
         RETIRED
     }
@@ -30,14 +34,26 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         SERVED,
         /// Accepted, and stored by name in the configuration's settings. Use this for new flags.
         SETTING,
+        /// Accepted without effect, with a warning. Never for a flag that protects security or durability.
+        IGNORED,
+        /// An old name of another flag; see [OldNames].
+        RENAMED,
         /// Only the default is accepted.
         REFUSED,
         /// Only the default is accepted at bootstrap. Once the member has a WAL the flag is ignored, as in etcd.
         REFUSED_AT_FIRST
     }
 
+    static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {
+        return new FlagSpec(name, kind, fallback, List.of(), support, help);
+    }
+
+    static FlagSpec choice(String name, String fallback, Support support, String help, String... choices) {
+        return new FlagSpec(name, Kind.CHOICE, fallback, List.of(choices), support, help);
+    }
+
     boolean isSupported() {
-        return serving == Support.SERVED || serving == Support.SETTING;
+        return serving != Support.REFUSED && serving != Support.REFUSED_AT_FIRST;
     }
 
     boolean isBoolean() {
@@ -49,7 +65,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         return VARIABLE_PREFIX + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
-    /// Parses a value into a `String`, `Boolean`, `Long`, `Duration` or `List<Url>`, depending on the kind.
+    /// Parses a value into a `String`, `Boolean`, `Long`, `Duration`, list or map of gates, depending on the kind.
     Object parse(String value) throws BadLiteral {
         return switch (kind) {
             case STRING, RETIRED -> value;
@@ -64,6 +80,8 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
                 }
             }
             case URLS -> value.isEmpty() && fallback.isEmpty() ? List.of() : Url.list(value);
+            case LIST -> FlagValues.list(value);
+            case GATES -> FeatureGate.parse(value);
             case CHOICE -> {
                 if (!choices.contains(value)) {
                     throw new BadLiteral("invalid value");

@@ -96,8 +96,9 @@ final class Flags {
 
     /// Sets a known flag from elsewhere than the arguments.
     void set(String name, String value) throws BadLiteral {
-        var _ = spec(name).parse(value);
-        values.put(name, value);
+        var spec = spec(name);
+        var _ = spec.parse(value);
+        values.put(name, spec.kind() == FlagSpec.Kind.GATES && isSet(name) ? text(name) + "," + value : value);
         set.add(name);
     }
 
@@ -107,11 +108,17 @@ final class Flags {
         set.add(name);
     }
 
+    /// Replaces the default of a flag that was not given.
+    void putDefault(String name, String value) {
+        values.put(spec(name).name(), value);
+    }
+
     /// All known flags, by name.
     Iterable<FlagSpec> known() {
         return specs.values();
     }
 
+    /// Whether an argument, a variable or the configuration file gave the flag.
     boolean isSet(String name) {
         return set.contains(name);
     }

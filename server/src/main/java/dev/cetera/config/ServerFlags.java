@@ -1,7 +1,6 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.BOOL;
-import static dev.cetera.config.FlagSpec.Kind.CHOICE;
 import static dev.cetera.config.FlagSpec.Kind.DURATION;
 import static dev.cetera.config.FlagSpec.Kind.INT64;
 import static dev.cetera.config.FlagSpec.Kind.RETIRED;
@@ -11,8 +10,9 @@ import static dev.cetera.config.FlagSpec.Kind.URLS;
 import static dev.cetera.config.FlagSpec.Support.REFUSED;
 import static dev.cetera.config.FlagSpec.Support.REFUSED_AT_FIRST;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
+import static dev.cetera.config.FlagSpec.choice;
+import static dev.cetera.config.FlagSpec.flag;
 
-import dev.cetera.config.FlagSpec.Kind;
 import dev.cetera.config.FlagSpec.Support;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,7 +23,8 @@ import java.util.Map;
 /// The flag table: names, types, defaults, support status and descriptions. `--help` and `docs/flags.md` are generated
 /// from it. Immutable.
 ///
-/// To add a flag, add a row with [Support#SETTING] and read its value from the configuration's settings.
+/// To add a flag, add a row with [Support#SETTING], here or in the class of its area, and read its value from the
+/// configuration's settings.
 final class ServerFlags {
     static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
     static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -47,6 +48,8 @@ final class ServerFlags {
     static final Map<String, String> REMARKS = Map.of(
             "proxy",
             "The proxy is part of the v2 API, which this version does not support.\n",
+            "renamed",
+            "These names were used up to etcd 3.6. Setting a flag under both of its names is an error.\n",
             "unsafe",
             "These flags can break the guarantees of the consensus protocol.\n");
 
@@ -95,6 +98,9 @@ final class ServerFlags {
         if (!flag.choices().isEmpty()) {
             out.append(" ('").append(String.join("', '", flag.choices())).append("').");
         }
+        if (flag.serving() == Support.IGNORED) {
+            out.append(" Has no effect in this version.");
+        }
         out.append(!flag.isSupported() ? "\n\t\tNot supported by this version.\n" : "\n");
     }
 
@@ -102,13 +108,20 @@ final class ServerFlags {
         var groups = new LinkedHashMap<String, List<FlagSpec>>();
         groups.put("member", member());
         groups.put("clustering", clustering());
-        groups.put("proxy", proxy());
-        groups.put("security", security());
-        groups.put("logging", logging());
-        groups.put("unsafe", unsafe());
-        groups.put("profiling", profiling());
-        groups.put("auth", auth());
+        groups.put("network", NetworkFlags.network());
+        groups.put("storage", StorageFlags.storage());
+        groups.put("discovery", UnservedFlags.discovery());
+        groups.put("proxy", UnservedFlags.proxy());
+        groups.put("security", SecurityFlags.security());
+        groups.put("logging", MonitoringFlags.logging());
+        groups.put("unsafe", StorageFlags.unsafe());
+        groups.put("profiling", MonitoringFlags.profiling());
+        groups.put("tracing", MonitoringFlags.tracing());
+        groups.put("auth", SecurityFlags.auth());
         groups.put("experimental", experimental());
+        groups.put(
+                "renamed",
+                OldNames.flags(groups.values().stream().flatMap(List::stream).toList()));
         groups.put("", silent());
         return groups;
     }
@@ -313,190 +326,14 @@ final class ServerFlags {
                         "Unit of --auto-compaction-retention: 'periodic' for time, 'revision' for revisions."));
     }
 
-    private static List<FlagSpec> proxy() {
-        return List.of(
-                choice("proxy", "off", REFUSED, "Mode of the v2 proxy", "off", "readonly", "on"),
-                flag(
-                        "proxy-failure-wait",
-                        UINT,
-                        "5000",
-                        SERVED,
-                        "Time before a failed endpoint is retried, in milliseconds."),
-                flag(
-                        "proxy-refresh-interval",
-                        UINT,
-                        "30000",
-                        SERVED,
-                        "Interval between endpoint refreshes, in milliseconds."),
-                flag("proxy-dial-timeout", UINT, "1000", SERVED, "Dial timeout, in milliseconds."),
-                flag("proxy-write-timeout", UINT, "5000", SERVED, "Write timeout, in milliseconds."),
-                flag("proxy-read-timeout", UINT, "0", SERVED, "Read timeout, in milliseconds."));
-    }
-
-    private static List<FlagSpec> security() {
-        var flags = new ArrayList<FlagSpec>();
-        for (var side : List.of("", "peer-")) {
-            var who = side.isEmpty() ? "client" : "peer";
-            flags.add(flag(
-                    side + "ca-file",
-                    STRING,
-                    "",
-                    SERVED,
-                    "Use --" + side + "trusted-ca-file and --" + side + "client-cert-auth instead."));
-            flags.add(flag(
-                    side + "cert-file",
-                    STRING,
-                    "",
-                    SERVED,
-                    "Path to the TLS certificate for " + who + " connections."));
-            flags.add(flag(
-                    side + "key-file", STRING, "", SERVED, "Path to the TLS private key for " + who + " connections."));
-            flags.add(flag(
-                    side + "client-cert-auth",
-                    BOOL,
-                    "false",
-                    SERVED,
-                    "Require a certificate from a trusted CA on incoming " + who + " connections."));
-            flags.add(flag(
-                    side + "trusted-ca-file",
-                    STRING,
-                    "",
-                    SERVED,
-                    "Path to the trusted CA certificates for " + who + " connections."));
-            flags.add(flag(
-                    side + "auto-tls",
-                    BOOL,
-                    "false",
-                    SERVED,
-                    "Generate a self-signed certificate for " + who + " connections."));
-        }
-        flags.add(flag("client-crl-file", STRING, "", SERVED, "Path to the revocation list for client certificates."));
-        flags.add(flag("peer-crl-file", STRING, "", SERVED, "Path to the revocation list for peer certificates."));
-        flags.add(flag("peer-cert-allowed-cn", STRING, "", SERVED, "Common name required in peer certificates."));
+    private static List<FlagSpec> experimental() {
+        var flags = new ArrayList<>(FeatureGate.flags());
         flags.add(flag(
-                "experimental-peer-skip-client-san-verification",
-                BOOL,
-                "false",
-                SERVED,
-                "Do not verify a peer's address against the SANs in its certificate."));
-        flags.add(flag(
-                "cipher-suites",
+                "experimental-enable-v2v3",
                 STRING,
                 "",
-                SERVED,
-                "Comma-separated TLS cipher suites, by Go's names; empty selects the defaults."));
+                REFUSED,
+                "Key prefix under which the v2 API is served from the v3 store."));
         return List.copyOf(flags);
-    }
-
-    private static List<FlagSpec> auth() {
-        return List.of(
-                flag(
-                        "auth-token",
-                        STRING,
-                        "simple",
-                        SERVED,
-                        "Token type: simple, or jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256."),
-                flag(
-                        "auth-token-ttl",
-                        UINT,
-                        "300",
-                        SERVED,
-                        "Time after which an unused simple token expires, in seconds."));
-    }
-
-    private static List<FlagSpec> logging() {
-        return List.of(
-                flag(
-                        "debug",
-                        BOOL,
-                        "false",
-                        SERVED,
-                        "Enable debug logging, and profiling under /debug/pprof/ on the client URLs."),
-                flag(
-                        "log-package-levels",
-                        STRING,
-                        "",
-                        SERVED,
-                        "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG."),
-                flag(
-                        "log-output",
-                        STRING,
-                        "default",
-                        SERVED,
-                        "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr)."));
-    }
-
-    private static List<FlagSpec> unsafe() {
-        return List.of(flag(
-                "force-new-cluster",
-                BOOL,
-                "false",
-                SERVED,
-                "Remove all other members and restart as a cluster of one."));
-    }
-
-    private static List<FlagSpec> profiling() {
-        return List.of(
-                flag("enable-pprof", BOOL, "false", SERVED, "Enable profiling under /debug/pprof/ on the client URLs."),
-                flag(
-                        "metrics",
-                        STRING,
-                        "basic",
-                        SERVED,
-                        "Level of detail of the metrics: 'basic', or 'extensive' to add RPC latency histograms."),
-                flag(
-                        "listen-metrics-urls",
-                        STRING,
-                        "",
-                        SERVED,
-                        "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz."));
-    }
-
-    private static List<FlagSpec> experimental() {
-        return List.of(
-                flag(
-                        "experimental-initial-corrupt-check",
-                        BOOL,
-                        "false",
-                        SERVED,
-                        "Compare this member's KV hash with its peers' before serving clients."),
-                flag(
-                        "experimental-corrupt-check-time",
-                        DURATION,
-                        "0s",
-                        SERVED,
-                        "Interval between the leader's corruption checks; 0s disables them."),
-                flag(
-                        "feature-gates",
-                        STRING,
-                        "",
-                        SERVED,
-                        "Feature gates. Only InitialCorruptCheck=true or false is supported (from etcd 3.6)."),
-                flag(
-                        "watch-progress-notify-interval",
-                        DURATION,
-                        "10m0s",
-                        SERVED,
-                        "Interval between progress notifications to idle watches (from etcd 3.6)."),
-                flag(
-                        "experimental-watch-progress-notify-interval",
-                        DURATION,
-                        "10m0s",
-                        SERVED,
-                        "Older name of --watch-progress-notify-interval (from etcd 3.4)."),
-                flag(
-                        "experimental-enable-v2v3",
-                        STRING,
-                        "",
-                        REFUSED,
-                        "Key prefix under which the v2 API is served from the v3 store."));
-    }
-
-    private static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {
-        return new FlagSpec(name, kind, fallback, List.of(), support, help);
-    }
-
-    private static FlagSpec choice(String name, String fallback, Support support, String help, String... choices) {
-        return new FlagSpec(name, CHOICE, fallback, List.of(choices), support, help);
     }
 }

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// The values of the flags that have no component of their own in [Config], by flag name without dashes.
 ///
 /// Flags are added here because a new record component would break callers. Values are compared after parsing, so `60s`
-/// equals `1m`. Every method throws [IllegalArgumentException] for a flag that is not a setting or has another type.
+/// equals `1m`; equality ignores [#isSet]. A flag's old `experimental-` name stands for its present name.
+/// Every method throws [IllegalArgumentException] for a flag that is not a setting or has another type.
 ///
 /// Immutable.
 public final class Settings {
@@ -21,19 +22,24 @@ public final class Settings {
     private record Entry(FlagSpec spec, Object value) {}
 
     private final Map<String, Entry> entries;
+    /// Whether each flag was given, including the flags that are not settings.
+    private final Map<String, Boolean> given;
 
-    private Settings(Map<String, Entry> entries) {
+    private Settings(Map<String, Entry> entries, Map<String, Boolean> given) {
         this.entries = entries;
+        this.given = given;
     }
 
     static Settings of(Flags flags) {
         var entries = new TreeMap<String, Entry>();
+        var given = new TreeMap<String, Boolean>();
         for (var spec : flags.known()) {
+            given.put(spec.name(), flags.isSet(spec.name()));
             if (spec.serving() == FlagSpec.Support.SETTING) {
                 entries.put(spec.name(), parse(spec, flags.text(spec.name())));
             }
         }
-        return new Settings(entries);
+        return new Settings(entries, given);
     }
 
     /// Returns a copy with one setting changed.
@@ -42,8 +48,36 @@ public final class Settings {
     /// @throws IllegalArgumentException if the value is invalid for the flag's type
     public Settings with(String flag, String value) {
         var changed = new TreeMap<>(entries);
-        changed.put(flag, parse(entry(flag).spec(), value));
-        return new Settings(changed);
+        var spec = entry(flag).spec();
+        changed.put(spec.name(), parse(spec, value));
+        var nowGiven = new TreeMap<>(given);
+        nowGiven.put(spec.name(), true);
+        return new Settings(changed, nowGiven);
+    }
+
+    /// Whether an argument, a variable, the configuration file or [#with] gave a flag, even with its default value.
+    /// Unlike the other methods, this one accepts every flag.
+    public boolean isSet(String flag) {
+        var set = given.get(OldNames.present(flag));
+        if (set == null) {
+            throw new IllegalArgumentException("--" + flag + " is unknown");
+        }
+        return set;
+    }
+
+    /// Whether a feature gate such as `LeaseCheckpoint` is on, by `--feature-gates`, its old flag or its default.
+    public boolean gate(String name) {
+        return FeatureGate.named(name).isOn(this);
+    }
+
+    /// The pairs of `--feature-gates`.
+    Map<?, ?> gates() {
+        return value(FeatureGate.FLAG, Map.class);
+    }
+
+    /// Returns the elements of a list flag, in the order given.
+    public List<String> list(String flag) {
+        return elements(flag, FlagSpec.Kind.LIST, String.class);
     }
 
     /// Returns the value of a string flag.
@@ -68,8 +102,15 @@ public final class Settings {
 
     /// Returns the sorted value of a URL list flag.
     public List<Url> urls(String flag) {
-        List<?> urls = value(flag, List.class);
-        return urls.stream().map(Url.class::cast).toList();
+        return elements(flag, FlagSpec.Kind.URLS, Url.class);
+    }
+
+    private <T> List<T> elements(String flag, FlagSpec.Kind kind, Class<T> type) {
+        if (entry(flag).spec().kind() != kind) {
+            throw new IllegalArgumentException("--" + flag + " is not a list of " + type.getSimpleName());
+        }
+        List<?> elements = value(flag, List.class);
+        return elements.stream().map(type::cast).toList();
     }
 
     private <T> T value(String flag, Class<T> type) {
@@ -81,7 +122,7 @@ public final class Settings {
     }
 
     private Entry entry(String flag) {
-        var entry = entries.get(flag);
+        var entry = entries.get(OldNames.present(flag));
         if (entry == null) {
             throw new IllegalArgumentException("--" + flag + " is unknown or has its own component in Config");
         }

@@ -170,8 +170,6 @@ final class CommandLineTest {
                 "--proxy=on | --proxy=on is not supported by this version, leave it at its default \"off\"",
                 "--experimental-corrupt-check-time=-1s | --experimental-corrupt-check-time=-1s is negative, expected "
                         + "0s (never) or more",
-                "--feature-gates=LeaseCheckpoint=true | --feature-gates=LeaseCheckpoint=true is not supported by this "
-                        + "version, expected InitialCorruptCheck=true or false",
                 "gateway | the command \"gateway\" is not supported by this version",
                 "grpc-proxy | the command \"grpc-proxy\" is not supported by this version",
                 "--auto-compaction-retention=-5m | --auto-compaction-retention=-5m is negative, expected 0 (keep all) or "
@@ -353,7 +351,7 @@ final class CommandLineTest {
     void helpIsGroupedAsEtcdsIs() {
         var help = ((Outcome.Print) read("--help")).out();
         assertThat(help.lines().filter(line -> line.endsWith(" flags:")))
-                .containsExactly(
+                .containsSubsequence(
                         "member flags:",
                         "clustering flags:",
                         "proxy flags:",

@@ -59,14 +59,20 @@ final class ConfigFileTest {
         var lines = Files.readAllLines(sample());
         for (var spec : ServerFlags.all()) {
             if (spec.kind() == FlagSpec.Kind.RETIRED
+                    || List.of(FlagSpec.Support.RENAMED, FlagSpec.Support.IGNORED)
+                            .contains(spec.serving())
+                    || spec.help().startsWith("Old name of")
                     || List.of("version", "config-file").contains(spec.name())) {
                 continue;
             }
             var key = spec.name() + ":";
-            var inSection = spec.name().replaceFirst("^peer-", "") + ":";
+            var inSection =
+                    spec.name().replaceFirst("^((client|peer)-cert-(?=allowed)|peer-|socket-|discovery-)", "") + ":";
             assertThat(lines)
                     .as(spec.name())
-                    .anyMatch(line -> line.startsWith(key) || line.startsWith("  " + inSection));
+                    .anyMatch(line -> line.startsWith(key)
+                            || line.startsWith("# " + key)
+                            || line.matches(" +" + inSection + ".*"));
         }
     }
 

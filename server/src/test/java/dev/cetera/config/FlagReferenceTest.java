@@ -48,6 +48,13 @@ final class FlagReferenceTest {
                 table(out, flags, true);
             }
         });
+        out.append(
+                "\n## Feature gates\n\n`AllAlpha` sets the gates that are off by default, and `AllBeta` the others.\n");
+        out.append("\n| Gate | Default | Description |\n|---|---|---|\n");
+        for (var gate : FeatureGate.ALL) {
+            var ignored = gate.serving() == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
+            out.append("| `" + gate.name() + "` | `" + gate.beta() + "` | " + gate.help() + ignored + " |\n");
+        }
         out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");
         hidden.stream()
                 .filter(flag -> flag.kind() == FlagSpec.Kind.RETIRED)
@@ -84,6 +91,7 @@ final class FlagReferenceTest {
         }
         return (ServerFlags.isDeprecated(flag) ? "**Deprecated.** " : "")
                 + text
+                + (flag.serving() == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "")
                 + (flag.isSupported() ? "" : " **Not supported by this version.**");
     }
 

@@ -1,0 +1,109 @@
+package dev.cetera.config;
+
+import static dev.cetera.config.FlagSpec.Kind.BOOL;
+import static dev.cetera.config.FlagSpec.Kind.DURATION;
+import static dev.cetera.config.FlagSpec.Kind.INT64;
+import static dev.cetera.config.FlagSpec.Kind.LIST;
+import static dev.cetera.config.FlagSpec.Kind.STRING;
+import static dev.cetera.config.FlagSpec.Support.IGNORED;
+import static dev.cetera.config.FlagSpec.Support.SERVED;
+import static dev.cetera.config.FlagSpec.Support.SETTING;
+import static dev.cetera.config.FlagSpec.flag;
+
+import java.util.List;
+
+/// The rows of [ServerFlags] for logs, metrics, profiles and traces. Stateless.
+final class MonitoringFlags {
+    private MonitoringFlags() {}
+
+    static List<FlagSpec> logging() {
+        return List.of(
+                flag(
+                        "debug",
+                        BOOL,
+                        "false",
+                        SERVED,
+                        "Enable debug logging, and profiling under /debug/pprof/ on the client URLs."),
+                flag(
+                        "log-package-levels",
+                        STRING,
+                        "",
+                        SERVED,
+                        "Log levels per package, for example etcdserver=WARNING,etcdmain=DEBUG."),
+                flag(
+                        "log-output",
+                        STRING,
+                        "default",
+                        SERVED,
+                        "Log destination: 'stdout', 'stderr' or 'default' (the journal under systemd, otherwise stderr)."),
+                flag(
+                        "logger",
+                        STRING,
+                        "",
+                        SETTING,
+                        "'zap' for structured logs or 'capnslog' for text; empty selects zap from release 3.5."),
+                flag("log-format", STRING, "json", SETTING, "Format of structured logs: 'json' or 'console'."),
+                flag(
+                        "log-level",
+                        STRING,
+                        "info",
+                        SETTING,
+                        "Lowest level that is logged: debug, info, warn, error, panic or fatal."),
+                flag(
+                        "log-outputs",
+                        LIST,
+                        "default",
+                        SETTING,
+                        "Comma-separated log destinations: 'default', 'stderr', 'stdout', 'systemd/journal' or files."),
+                flag("enable-log-rotation", BOOL, "false", SETTING, "Rotate the one file in --log-outputs."),
+                flag(
+                        "log-rotation-config-json",
+                        STRING,
+                        "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
+                        SETTING,
+                        "Log rotation: file size in MiB, and the days and number of old files to retain (0 retains all)."),
+                flag(
+                        "warning-apply-duration",
+                        DURATION,
+                        "100ms",
+                        SETTING,
+                        "Time to apply a request above which a warning is logged."),
+                flag(
+                        "warning-unary-request-duration",
+                        DURATION,
+                        "300ms",
+                        SETTING,
+                        "Time to serve a unary RPC above which a warning is logged."));
+    }
+
+    static List<FlagSpec> profiling() {
+        return List.of(
+                flag("enable-pprof", BOOL, "false", SERVED, "Enable profiling under /debug/pprof/ on the client URLs."),
+                flag(
+                        "metrics",
+                        STRING,
+                        "basic",
+                        SERVED,
+                        "Level of detail of the metrics: 'basic', or 'extensive' to add RPC latency histograms."),
+                flag(
+                        "listen-metrics-urls",
+                        STRING,
+                        "",
+                        SERVED,
+                        "Comma-separated additional URLs that serve /metrics, /health, /livez and /readyz."));
+    }
+
+    static List<FlagSpec> tracing() {
+        return List.of(
+                flag("enable-distributed-tracing", BOOL, "false", IGNORED, "Export OpenTelemetry traces."),
+                flag(
+                        "distributed-tracing-address",
+                        STRING,
+                        "localhost:4317",
+                        IGNORED,
+                        "Address of the trace collector."),
+                flag("distributed-tracing-service-name", STRING, "etcd", IGNORED, "Service name in traces."),
+                flag("distributed-tracing-instance-id", STRING, "", IGNORED, "Instance ID in traces."),
+                flag("distributed-tracing-sampling-rate", INT64, "0", IGNORED, "Spans sampled per million."));
+    }
+}

@@ -1,0 +1,86 @@
+package dev.cetera.config;
+
+import dev.cetera.config.FlagReader.ConflictException;
+import dev.cetera.config.FlagSpec.Support;
+import java.util.List;
+import java.util.Set;
+
+/// The flags that etcd first published with the prefix `experimental-`. Stateless.
+///
+/// An old name is a flag of its own while arguments, variables and files are read. [#resolve] then copies its value to
+/// the present name, which is the only one that other code reads.
+final class OldNames {
+    private static final String PREFIX = "experimental-";
+    /// Configuration files derived from an earlier `cetera.conf.yml` set both names of this flag.
+    private static final String TOLERATED = "watch-progress-notify-interval";
+
+    private static final Set<String> RENAMED = Set.of(
+            "backend-bbolt-freelist-type",
+            "bootstrap-defrag-threshold-megabytes",
+            "compact-hash-check-time",
+            "compaction-batch-limit",
+            "compaction-sleep-interval",
+            "corrupt-check-time",
+            "distributed-tracing-address",
+            "distributed-tracing-instance-id",
+            "distributed-tracing-sampling-rate",
+            "distributed-tracing-service-name",
+            "downgrade-check-time",
+            "enable-distributed-tracing",
+            "memory-mlock",
+            "peer-skip-client-san-verification",
+            "snapshot-catchup-entries",
+            "warning-apply-duration",
+            "warning-unary-request-duration",
+            TOLERATED);
+
+    private OldNames() {}
+
+    /// Returns a row for each of these flags that has an old name.
+    static List<FlagSpec> flags(List<FlagSpec> present) {
+        return present.stream()
+                .filter(flag -> RENAMED.contains(flag.name()))
+                .map(flag -> FlagSpec.flag(
+                        PREFIX + flag.name(),
+                        flag.kind(),
+                        flag.fallback(),
+                        Support.RENAMED,
+                        "Old name of --" + flag.name() + "."))
+                .toList();
+    }
+
+    /// Returns the present name for an old name, and any other name unchanged.
+    static String present(String name) {
+        var bare = name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
+        return RENAMED.contains(bare) ? bare : name;
+    }
+
+    /// Returns the name under which the user gave a flag, for messages.
+    static String given(Flags flags, String name) {
+        return flags.isSet(PREFIX + name) ? PREFIX + name : name;
+    }
+
+    /// Copies the values of old names to the present names.
+    static void resolve(Flags flags, List<Note> notes) throws ConflictException {
+        for (var old : flags.known()) {
+            if (old.serving() != Support.RENAMED || !flags.isSet(old.name())) {
+                continue;
+            }
+            var name = present(old.name());
+            if (flags.isSet(name)) {
+                var conflict = "cannot set --" + old.name() + " and --" + name + " at the same time, please use --"
+                        + name + " only";
+                if (!name.equals(TOLERATED)) {
+                    throw new ConflictException(conflict, null);
+                }
+                if (!flags.isChanged(old.name())) {
+                    continue;
+                }
+                if (flags.isChanged(name)) {
+                    notes.add(new Note(Note.Weight.WARNING, "etcdmain", conflict));
+                }
+            }
+            flags.put(name, flags.text(old.name()));
+        }
+    }
+}
