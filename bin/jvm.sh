@@ -11,7 +11,45 @@ sparing_compiler=(
   -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
 )
 
-# Sets `jvm`, the options of program $1.
+# For a member that uses G1.
+g1_tuning=(
+  # The heap follows what lives in it, two to three times as large, as Go's does. Left to itself the collector takes more
+  # whenever its pauses are some percent of the time, which on a busy machine they always are: twice the memory for the
+  # same processor time. Old objects are looked through when they fill the heap to where young ones would get too little.
+  -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0 -XX:MinHeapFreeRatio=50 -XX:MaxHeapFreeRatio=65
+  -XX:InitiatingHeapOccupancyPercent=60
+  # Shorter pauses than it would make.
+  -XX:MaxGCPauseMillis=50
+  # It begins with little, not with a share of the machine, and takes and gives back in small steps: by the default, 4 MiB
+  # on a machine of 24 GiB, a member took half as much memory again for the same puts. A value of 1 MB is also
+  # never copied then. The least size stands there because an -Xms of JAVA_TOOL_OPTIONS would set it above the first one,
+  # and the JVM would not start.
+  -XX:MinHeapSize=8m -XX:InitialHeapSize=32m -XX:G1HeapRegionSize=1m
+  # What a load has left behind is given back a minute after it, too. A member that has nothing to do spends a
+  # thousandth of a processor on looking.
+  -XX:G1PeriodicGCInterval=60000
+)
+
+# For a member, whatever its collector.
+server_tuning=(
+  # So is what the compilers have needed, which the C library would keep.
+  -XX:TrimNativeHeapInterval=10000
+  # Smaller objects: the key index is millions of them.
+  -XX:+UseCompactObjectHeaders
+  "${sparing_compiler[@]}"
+)
+
+# True on a JDK that the tuning and the AOT cache were tried on. Another may have dropped an option and refuse to start.
+is_tried_jdk() {
+  [ "$(jdk_major "$JAVA_HOME")" = 25 ]
+}
+
+# Adds its arguments to `jvm` on such a JDK.
+tune() {
+  if is_tried_jdk; then jvm+=("$@"); fi
+}
+
+# Sets `jvm`, the default options of program $1.
 jvm_options() {
   jvm=(
     # The JVM's counters are a mapped file in /tmp; writing it back can stall every thread when that disk is busy.
@@ -26,26 +64,6 @@ jvm_options() {
       jvm+=(
         # A small server machine would silently get the serial collector, whose full collections stop a member for seconds.
         -XX:+UseG1GC
-        # The heap follows what lives in it, two to three times as large, as Go's does. Left to itself the collector takes more
-        # whenever its pauses are some percent of the time, which on a busy machine they always are: twice the memory for the
-        # same processor time. Old objects are looked through when they fill the heap to where young ones would get too little.
-        -XX:+UnlockExperimentalVMOptions -XX:G1ExpandByPercentOfAvailable=0 -XX:MinHeapFreeRatio=50 -XX:MaxHeapFreeRatio=65
-        -XX:InitiatingHeapOccupancyPercent=60
-        # Shorter pauses than it would make.
-        -XX:MaxGCPauseMillis=50
-        # It begins with little, not with a share of the machine, and takes and gives back in small steps: by the default, 4 MiB
-        # on a machine of 24 GiB, a member took half as much memory again for the same puts. A value of 1 MB is also
-        # never copied then. The least size stands there because an -Xms of JAVA_TOOL_OPTIONS would set it above the first one,
-        # and the JVM would not start.
-        -XX:MinHeapSize=8m -XX:InitialHeapSize=32m -XX:G1HeapRegionSize=1m
-        # What a load has left behind is given back a minute after it, too. A member that has nothing to do spends a
-        # thousandth of a processor on looking.
-        -XX:G1PeriodicGCInterval=60000
-        # So is what the compilers have needed, which the C library would keep.
-        -XX:TrimNativeHeapInterval=10000
-        # Smaller objects: the key index is millions of them.
-        -XX:+UseCompactObjectHeaders
-        "${sparing_compiler[@]}"
         # Half a member is worse than none: the other members take over from one that has ended.
         -XX:+ExitOnOutOfMemoryError
         # Netty writes down where each 128th buffer came from, to tell of leaks: an exception's cost each, seven times.
@@ -55,6 +73,7 @@ jvm_options() {
         # By TLS 1.2 a client could have the server compute one handshake after the other on the same connection.
         -Djdk.tls.rejectClientInitiatedRenegotiation=true
       )
+      tune "${g1_tuning[@]}" "${server_tuning[@]}"
       ;;
     ctl)
       jvm+=(
@@ -75,16 +94,50 @@ jvm_options() {
         # The hot classes of a server, with its collector: barriers cost, too.
         micro) jvm+=(-XX:+UseG1GC -Xmx1500m) ;;
         # What a hundred long lists bring waits in Netty's buffers.
-        pauses) jvm+=(-XX:+UseSerialGC -Xmx512m -XX:MaxDirectMemorySize=4g "${sparing_compiler[@]}") ;;
-        *) jvm+=(-XX:+UseSerialGC -Xmx512m "${sparing_compiler[@]}") ;;
+        pauses) jvm+=(-XX:+UseSerialGC -Xmx512m -XX:MaxDirectMemorySize=4g) && tune "${sparing_compiler[@]}" ;;
+        *) jvm+=(-XX:+UseSerialGC -Xmx512m) && tune "${sparing_compiler[@]}" ;;
       esac
-      jvm+=(-XX:+UseCompactObjectHeaders -Dio.netty.eventLoopThreads=2 -Dcetera.root="$root")
+      jvm+=(-Dio.netty.eventLoopThreads=2 -Dcetera.root="$root")
+      tune -XX:+UseCompactObjectHeaders
       ;;
   esac
 }
 
 # All options of the JVM that the user has given, wherever.
 users_options="${CETERA_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+
+# Adds the options in the files that `users_options` names, without their comments.
+read_option_files() {
+  local words word file
+  read -rd '' -a words <<<"${users_options//[\"\']/}" || true
+  for word in ${words[@]+"${words[@]}"}; do
+    case $word in
+      @*) file=${word#@} ;;
+      -XX:VMOptionsFile=*) file=${word#*=} ;;
+      *) continue ;;
+    esac
+    if [ -f "$file" ] && [ -r "$file" ]; then users_options+=" $(sed 's/#.*//' "$file")"; fi
+  done
+}
+read_option_files
+
+collector_option='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC'
+# The option by which the user has selected a garbage collector, or nothing.
+users_collector=
+if [[ $users_options =~ $collector_option ]]; then users_collector=${BASH_REMATCH[0]}; fi
+
+# Replaces the collector in `jvm`, and its tuning, with the user's: the JVM does not start with two. Call it after `use_cache`,
+# so that one cache, made for the default options, serves all users of a build.
+use_users_collector() {
+  local option kept=()
+  [ -n "$users_collector" ] || return 0
+  for option in "${jvm[@]}"; do
+    [[ ! $option =~ $collector_option ]] || continue
+    [ "$users_collector" = -XX:+UseG1GC ] || [[ " ${g1_tuning[*]} " != *" $option "* ]] || continue
+    kept+=("$option")
+  done
+  jvm=("${kept[@]}" "$users_collector")
+}
 
 # Adds to `jvm` a least size of a member's heap, unless the user has said how large it is to be. In less, a load that comes
 # to a nearly empty member has it collect all the time. What is not used of it takes no memory.
@@ -129,6 +182,7 @@ rehearsed() {
 # A program starts without one just as well, only later.
 use_cache() {
   local cache=$root/$1/target/cetera-$1.aot
+  is_tried_jdk || return 0
   # The JVM doesn't take a cache beside an archive of another kind.
   case $users_options in
     *-Xshare* | *-XX:SharedArchiveFile* | *-XX:AOT*) return 0 ;;
@@ -157,6 +211,8 @@ rehearse_all() {
 
 rehearse_unless_done() {
   rehearsed "$1" && return 0
+  # Training uses the default collector, which the user's would collide with.
+  [ -z "$users_collector" ] || local -x JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS=''
   # A JVM that is interrupted ends with a code of its own, by which bash takes the matter as settled: it would go on, and
   # carry out the command that somebody has called off.
   trap 'exit 130' INT

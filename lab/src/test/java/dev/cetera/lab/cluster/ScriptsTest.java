@@ -154,6 +154,79 @@ class ScriptsTest {
                 """)).isEqualTo("C.UTF-8\nexit 0");
     }
 
+    /// Installs the launchers with a JDK whose `java` prints its arguments.
+    private void withPrintingJdk(int major) throws IOException, InterruptedException {
+        for (var script : new String[] {"bin/cetera", "bin/ceteractl", "bin/lab"}) {
+            Files.copy(Program.repository().resolve(script), root.resolve(script));
+        }
+        assertThat(run("""
+                mkdir -p jdk/bin {ctl,lab}/target
+                for m in server ctl lab; do touch $m/target/cetera-$m.jar; done
+                echo 'echo "$@"' | tee jdk/bin/javac >jdk/bin/java
+                chmod +x jdk/bin/*
+                echo 'JAVA_VERSION="%d"' >jdk/release
+                """.formatted(major))).isEqualTo("exit 0");
+    }
+
+    private String launch(String variables, String launcher) throws IOException, InterruptedException {
+        return run("unset CETERA_JAVA_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; " + variables
+                + " JAVA_HOME=$root/jdk CETERA_BUILD=never bash bin/" + launcher);
+    }
+
+    @Test
+    void theUsersCollectorIsTheOnlyOneWhereverItIsGiven() throws Exception {
+        withPrintingJdk(25);
+        Files.writeString(root.resolve("options"), "-Xmx1g\n\"-XX:+UseZGC\"\n");
+        for (var launcher : new String[] {"cetera", "ceteractl", "lab sim"}) {
+            for (var given : new String[] {
+                "JAVA_TOOL_OPTIONS='-Dx=y -XX:+UseZGC'",
+                "JDK_JAVA_OPTIONS=-XX:+UseZGC",
+                "_JAVA_OPTIONS=-XX:+UseZGC",
+                "CETERA_JAVA_OPTS=-XX:+UseZGC",
+                "JDK_JAVA_OPTIONS=@options",
+                "JAVA_TOOL_OPTIONS=-XX:VMOptionsFile=options"
+            }) {
+                assertThat(launch(given, launcher))
+                        .as("%s %s", given, launcher)
+                        .contains("-XX:+UseZGC")
+                        .doesNotContain("G1", "UseSerialGC", "UseParallelGC")
+                        .endsWith("exit 0");
+            }
+        }
+    }
+
+    @Test
+    void g1KeepsItsTuningWhenTheUserSelectsItOrNoCollector() throws Exception {
+        withPrintingJdk(25);
+        for (var option : new String[] {"-XX:+UseG1GC", "-XX:+UseMaximumCompactionOnSystemGC"}) {
+            assertThat(launch("JAVA_TOOL_OPTIONS=" + option, "cetera"))
+                    .contains("-XX:+UseG1GC", "-XX:G1HeapRegionSize=1m", "-XX:LoopUnrollLimit=0");
+        }
+    }
+
+    @Test
+    void anUntriedJdkGetsNoTuning() throws Exception {
+        withPrintingJdk(26);
+        assertThat(launch("", "cetera") + launch("", "lab bench"))
+                .contains("-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
+                .doesNotContain("Experimental", "-XX:G1", "LoopUnroll", "CompactObjectHeaders", "TrimNative");
+    }
+
+    @Test
+    void trainingRunsOnceAndWithoutTheUsersCollector() throws Exception {
+        withPrintingJdk(25);
+        var output = run("""
+                export JAVA_HOME=$root/jdk
+                unset CETERA_BUILD NOTIFY_SOCKET
+                for gc in Z Serial; do
+                  CETERA_JAVA_OPTS= JAVA_TOOL_OPTIONS=-XX:+Use${gc}GC bash -c '. bin/lib.sh
+                    rehearse_server() { echo "trained with [$(printenv JAVA_TOOL_OPTIONS)]"; }
+                    jvm_options server; use_cache server; echo "then $(printenv JAVA_TOOL_OPTIONS)"'
+                done
+                """);
+        assertThat(output).containsOnlyOnce("trained with").contains("trained with []", "then -XX:+UseZGC");
+    }
+
     private String run(String commands) throws IOException, InterruptedException {
         return run(root.toString(), commands);
     }
