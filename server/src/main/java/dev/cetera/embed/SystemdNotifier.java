@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ final class SystemdNotifier {
     private static final short AF_UNIX = 1;
     private static final int SOCK_DGRAM = 2;
     private static final int MSG_DONTWAIT = 0x40;
+    private static final int EINTR = 4;
 
     private final @Nullable String socket;
     private final String journal;
@@ -102,14 +104,21 @@ final class SystemdNotifier {
                 library.findOrThrow("socket"), FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
         var sendTo = linker.downcallHandle(
                 library.findOrThrow("sendto"),
-                FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
+                FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT),
+                Linker.Option.captureCallState("errno"));
         var close = linker.downcallHandle(library.findOrThrow("close"), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
         try (var arena = Arena.ofConfined()) {
             var text = arena.allocateFrom(JAVA_BYTE, state.getBytes(StandardCharsets.UTF_8));
             var address = address(name, arena);
             int descriptor = (int) open.invokeExact((int) AF_UNIX, SOCK_DGRAM, 0); // if it fails, so does the rest
-            long sent = (long)
-                    sendTo.invokeExact(descriptor, text, text.byteSize(), flags, address, (int) address.byteSize());
+            var layout = Linker.Option.captureStateLayout();
+            var callState = arena.allocate(layout);
+            long errno = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+            long sent;
+            do {
+                sent = (long) sendTo.invokeExact(
+                        callState, descriptor, text, text.byteSize(), flags, address, (int) address.byteSize());
+            } while (sent < 0 && callState.get(JAVA_INT, errno) == EINTR);
             int _ = (int) close.invokeExact(descriptor);
             return sent == text.byteSize();
         } catch (Throwable impossible) {

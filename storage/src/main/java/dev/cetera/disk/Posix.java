@@ -53,8 +53,10 @@ final class Posix {
     private static final int PROT_READ = 1;
     private static final int MAP_SHARED = 1;
 
+    private static final int ALLOCATE_ATTEMPTS = 3;
+
     private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
-    private static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+    static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
     private Posix() {}
 
@@ -103,15 +105,14 @@ final class Posix {
         }
     }
 
-    /// One call. The JVM installs its signal handlers so that interrupted calls resume by themselves: EINTR is
-    /// an error like any other here. A call leaves its error number in `state`; its result is negative then.
+    /// One system call. On failure its result is negative and it leaves the error number in `state`.
     @FunctionalInterface
-    private interface Invocation {
+    interface Invocation {
         long invoke(MemorySegment state) throws Throwable;
     }
 
     /// What a call answered.
-    private record Result(long value, int errno) {
+    record Result(long value, int errno) {
         boolean failed() {
             return value < 0;
         }
@@ -131,7 +132,7 @@ final class Posix {
 
     static void close(int fd, Path path) throws IOException {
         // Linux has released the descriptor even when close says EINTR; a second try might hit another file.
-        var result = call(state -> (int) Call.CLOSE.invokeExact(state, fd));
+        var result = callOnce(state -> (int) Call.CLOSE.invokeExact(state, fd));
         if (result.failed() && result.errno != EINTR) {
             throw failure(path, result.errno);
         }
@@ -163,14 +164,24 @@ final class Posix {
 
     /// Reserves blocks.
     ///
-    /// @return false when the file system cannot
+    /// @return false if the file system cannot, or if the call is interrupted again and again
     static boolean allocate(int fd, long size, Path path) throws IOException {
-        var result = call(state -> (int) Call.FALLOCATE.invokeExact(state, fd, 0, 0L, size));
-        if (result.failed() && result.errno == ENOTSUP) {
-            return false;
+        return allocate(state -> (int) Call.FALLOCATE.invokeExact(state, fd, 0, 0L, size), path);
+    }
+
+    /// An interrupted fallocate(2) may start over, as on tmpfs, so unbounded retries might never finish.
+    static boolean allocate(Invocation fallocate, Path path) throws IOException {
+        for (int attempt = 0; attempt < ALLOCATE_ATTEMPTS; attempt++) {
+            var result = callOnce(fallocate);
+            if (result.errno == ENOTSUP) {
+                return false;
+            }
+            if (result.errno != EINTR) {
+                checked(result, path);
+                return true;
+            }
         }
-        checked(result, path);
-        return true;
+        return false;
     }
 
     static void syncData(int fd, Path path) throws IOException {
@@ -239,7 +250,17 @@ final class Posix {
                 .asReadOnly();
     }
 
-    private static Result call(Invocation invocation) {
+    /// Repeats a call while it fails with EINTR. The JVM's signal handlers ask for restarts, but tmpfs, FUSE and
+    /// network file systems return the error regardless.
+    static Result call(Invocation invocation) {
+        Result result;
+        do {
+            result = callOnce(invocation);
+        } while (result.errno == EINTR);
+        return result;
+    }
+
+    private static Result callOnce(Invocation invocation) {
         try (var arena = Arena.ofConfined()) {
             var state = arena.allocate(STATE);
             long value = invocation.invoke(state);

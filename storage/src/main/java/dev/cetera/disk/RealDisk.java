@@ -2,6 +2,7 @@ package dev.cetera.disk;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ final class RealDisk implements Disk {
         if (!Files.exists(directory)) {
             throw new NoSuchFileException(directory.toString());
         }
-        try (var entries = Files.newDirectoryStream(directory)) {
+        try (var entries = restarting(() -> Files.newDirectoryStream(directory))) {
             var names = new ArrayList<String>();
             for (var entry : entries) {
                 names.add(entry.getFileName().toString());
@@ -68,12 +69,12 @@ final class RealDisk implements Disk {
 
     @Override
     public long size(Path path) throws IOException {
-        return Files.size(path);
+        return restarting(() -> Files.size(path));
     }
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
+        restarting(() -> Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY)));
     }
 
     @Override
@@ -91,12 +92,15 @@ final class RealDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        restarting(() -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
     }
 
     @Override
     public void delete(Path path) throws IOException {
-        Files.delete(path);
+        restarting(() -> {
+            Files.delete(path);
+            return path;
+        });
     }
 
     @Override
@@ -107,6 +111,25 @@ final class RealDisk implements Disk {
         }
         try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
+        }
+    }
+
+    @FunctionalInterface
+    interface Operation<T> {
+        T run() throws IOException;
+    }
+
+    /// Repeats an operation while it fails with EINTR. The JDK does that for calls on files, but not for mkdir,
+    /// opendir, rename and unlink, and it reports the error only as text.
+    static <T> T restarting(Operation<T> operation) throws IOException {
+        while (true) {
+            try {
+                return operation.run();
+            } catch (FileSystemException failed) {
+                if (!String.valueOf(failed.getReason()).startsWith("Interrupted system call")) {
+                    throw failed;
+                }
+            }
         }
     }
 }
