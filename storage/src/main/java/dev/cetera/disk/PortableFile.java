@@ -5,17 +5,19 @@ import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /// An open file where [Posix] is not at hand. Both kinds of lock are the JDK's record lock: they exclude
 /// another process of ours and etcd's log segments, but not bbolt's flock. The process loses them when it
-/// closes any handle of the file, so nothing here opens a second one.
+/// closes any handle of the file, so no handle is closed before [#close].
 ///
 /// Guarded by `this`. A [RandomAccessFile] rather than a channel, because an interrupt would close a channel.
 final class PortableFile implements DiskFile {
@@ -24,7 +26,13 @@ final class PortableFile implements DiskFile {
     private final Path path;
     private final RandomAccessFile file;
 
-    private PortableFile(Path path, RandomAccessFile file) {
+    /// Used only to sync. On macOS a channel's `force` flushes the drive's cache (F_FULLFSYNC), which
+    /// [java.io.FileDescriptor#sync] does not. This kind of channel forces on the calling thread and is not closed
+    /// by an interrupt. It stays open as long as `file`, because closing it drops the locks.
+    private final AsynchronousFileChannel syncChannel;
+
+    private PortableFile(Path path, RandomAccessFile file, AsynchronousFileChannel syncChannel) {
+        this.syncChannel = syncChannel;
         this.path = path;
         this.file = file;
     }
@@ -49,7 +57,15 @@ final class PortableFile implements DiskFile {
                 create(path);
             }
         }
-        return new PortableFile(path, new RandomAccessFile(path.toFile(), mode == OpenMode.READ ? "r" : "rw"));
+        var file = new RandomAccessFile(path.toFile(), mode == OpenMode.READ ? "r" : "rw");
+        try {
+            var access = mode == OpenMode.READ ? StandardOpenOption.READ : StandardOpenOption.WRITE;
+            return new PortableFile(path, file, AsynchronousFileChannel.open(path, access));
+        } catch (IOException | RuntimeException failed) {
+            try (file) {
+                throw failed;
+            }
+        }
     }
 
     private static void create(Path path) throws IOException {
@@ -122,7 +138,7 @@ final class PortableFile implements DiskFile {
 
     @Override
     public synchronized void sync() throws IOException {
-        file.getFD().sync();
+        syncChannel.force(true);
     }
 
     @Override
@@ -149,6 +165,8 @@ final class PortableFile implements DiskFile {
 
     @Override
     public synchronized void close() throws IOException {
-        file.close();
+        try (syncChannel) {
+            file.close();
+        }
     }
 }

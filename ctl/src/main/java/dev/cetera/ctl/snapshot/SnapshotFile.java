@@ -89,7 +89,7 @@ public final class SnapshotFile {
                     throw new WrongHashException(expected, found);
                 }
             }
-            file.getFD().sync();
+            file.getChannel().force(true);
         }
     }
 
