@@ -64,19 +64,4 @@ public final class GoJson {
         }
         return out.append(']');
     }
-
-    /// The order of Go's strings, hence of the keys of its objects: by bytes of UTF-8, which is by code point.
-    public static int compare(String a, String b) {
-        int shared = Math.min(a.length(), b.length());
-        for (int i = 0; i < shared; i++) {
-            char x = a.charAt(i);
-            char y = b.charAt(i);
-            if (x != y) {
-                // Only surrogates sort differently as chars: they stand for code points above all others.
-                boolean xHigh = Character.isSurrogate(x);
-                return xHigh == Character.isSurrogate(y) ? Character.compare(x, y) : xHigh ? 1 : -1;
-            }
-        }
-        return Integer.compare(a.length(), b.length());
-    }
 }

@@ -16,6 +16,9 @@ public final class RawText {
     private RawText() {}
 
     public static String of(ByteString bytes) {
+        if (bytes.isValidUtf8()) {
+            return bytes.toStringUtf8();
+        }
         var in = bytes.asReadOnlyByteBuffer();
         var out = CharBuffer.allocate(bytes.size());
         var decoder = StandardCharsets.UTF_8.newDecoder();
@@ -44,5 +47,21 @@ public final class RawText {
     /// Returns valid text, with U+FFFD in place of invalid bytes.
     public static String text(String raw) {
         return bytes(raw).toStringUtf8();
+    }
+
+    /// Compares by the original bytes, which is the order of Go's strings.
+    public static int compare(String a, String b) {
+        int shared = Math.min(a.length(), b.length());
+        for (int i = 0; i < shared; i++) {
+            char x = a.charAt(i);
+            char y = b.charAt(i);
+            if (x != y) {
+                // Without surrogates, the order of chars is the order of their UTF-8 encodings.
+                return Character.isSurrogate(x) || Character.isSurrogate(y)
+                        ? ByteString.unsignedLexicographicalComparator().compare(bytes(a), bytes(b))
+                        : Character.compare(x, y);
+            }
+        }
+        return Integer.compare(a.length(), b.length());
     }
 }

@@ -3,7 +3,9 @@ package dev.cetera.golang;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import java.util.Arrays;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RawTextTest {
@@ -22,5 +24,19 @@ class RawTextTest {
         var typed = ByteString.copyFromUtf8("aä€😀");
         assertThat(RawText.of(typed)).isEqualTo("aä€😀");
         assertThat(RawText.text(RawText.ofLatin1("caf\u00e9"))).isEqualTo("caf\ufffd");
+    }
+
+    @Test
+    void textsSortByTheirBytes() {
+        var pieces = Stream.of("61", "00", "c3a9", "efbfbf", "ee8080", "f09f9880", "ed9fbf", "c3", "80", "f09f", "ff")
+                .map(ByteString::fromHex)
+                .toList();
+        var texts = pieces.stream().flatMap(a -> pieces.stream().map(a::concat)).toList();
+        for (var a : texts) {
+            for (var b : texts) {
+                assertThat(Integer.signum(RawText.compare(RawText.of(a), RawText.of(b))))
+                        .isEqualTo(Integer.signum(Arrays.compareUnsigned(a.toByteArray(), b.toByteArray())));
+            }
+        }
     }
 }

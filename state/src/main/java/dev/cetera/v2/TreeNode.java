@@ -1,6 +1,6 @@
 package dev.cetera.v2;
 
-import dev.cetera.golang.GoJson;
+import dev.cetera.golang.RawText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -48,7 +48,7 @@ final class TreeNode {
     }
 
     static TreeNode directory(String path, long index) {
-        return new TreeNode(path, "", new TreeMap<>(GoJson::compare), index);
+        return new TreeNode(path, "", new TreeMap<>(RawText::compare), index);
     }
 
     boolean isDirectory() {

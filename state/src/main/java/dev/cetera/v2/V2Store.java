@@ -1,6 +1,7 @@
 package dev.cetera.v2;
 
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.golang.RawText;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.NavigableSet;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Paths are full ones, namespace included. The root and the two namespaces exist from the start and can't be
 /// changed.
+///
+/// Keys and values are arbitrary bytes, as in Go, held as [RawText]. A snapshot replaces each byte that is not UTF-8
+/// with U+FFFD, also as in Go.
 public final class V2Store {
     /// How much of a directory a read shows.
     public enum Depth {
@@ -88,9 +92,9 @@ public final class V2Store {
         var now = instant(nowUnixNanos);
         return switch (request.getMethod()) {
             case "PUT" -> put(request, now);
-            case "POST" -> create(inOrder(request.getPath()), kind(request), request.getVal(), life(request), now);
+            case "POST" -> create(inOrder(key(request)), kind(request), value(request), life(request), now);
             case "DELETE" -> delete(request, now);
-            case "QGET" -> get(request.getPath(), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
+            case "QGET" -> get(key(request), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
             case "SYNC" -> {
                 expire(request.getTime());
                 yield new V2Outcome.Silent();
@@ -100,23 +104,23 @@ public final class V2Store {
     }
 
     private V2Outcome put(Request request, Instant now) {
-        var path = V2Path.of(request.getPath());
+        var path = V2Path.of(key(request));
         boolean compares =
-                request.getPrevIndex() != 0 || !request.getPrevValue().isEmpty();
+                request.getPrevIndex() != 0 || !request.getPrevValueBytes().isEmpty();
         if (request.hasPrevExist() && !request.getPrevExist()) {
-            return create(path, kind(request), request.getVal(), life(request), now);
+            return create(path, kind(request), value(request), life(request), now);
         }
         if (compares) {
             return compareAndSwap(path, request, now);
         }
         return request.hasPrevExist()
-                ? update(path, request.getVal(), life(request), now)
-                : set(path, kind(request), request.getVal(), life(request), now);
+                ? update(path, value(request), life(request), now)
+                : set(path, kind(request), value(request), life(request), now);
     }
 
     private V2Outcome delete(Request request, Instant now) {
-        var path = V2Path.of(request.getPath());
-        if (request.getPrevIndex() != 0 || !request.getPrevValue().isEmpty()) {
+        var path = V2Path.of(key(request));
+        if (request.getPrevIndex() != 0 || !request.getPrevValueBytes().isEmpty()) {
             return compareAndDelete(path, request, now);
         }
         var removal = request.getRecursive() ? Removal.TREE : request.getDir() ? Removal.EMPTY_DIRECTORY : Removal.FILE;
@@ -133,6 +137,14 @@ public final class V2Store {
         /// Or a file.
         EMPTY_DIRECTORY,
         TREE
+    }
+
+    private static String key(Request request) {
+        return RawText.of(request.getPathBytes());
+    }
+
+    private static String value(Request request) {
+        return RawText.of(request.getValBytes());
     }
 
     private static Kind kind(Request request) {
@@ -309,8 +321,7 @@ public final class V2Store {
         }
         return switch (findMatching(path, request)) {
             case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-            case Found.Node(var node) ->
-                overwrite(V2Action.COMPARE_AND_SWAP, node, request.getVal(), life(request), now);
+            case Found.Node(var node) -> overwrite(V2Action.COMPARE_AND_SWAP, node, value(request), life(request), now);
         };
     }
 
@@ -407,7 +418,7 @@ public final class V2Store {
         if (node.isDirectory()) {
             return new Found.Nothing(error(V2Error.Code.NOT_A_FILE, path.toString()));
         }
-        var value = request.getPrevValue();
+        var value = RawText.of(request.getPrevValueBytes());
         var modified = request.getPrevIndex();
         boolean valueFits = value.isEmpty() || value.equals(node.value);
         boolean indexFits = modified == 0 || modified == node.modifiedIndex;

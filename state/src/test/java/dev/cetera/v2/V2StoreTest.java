@@ -3,7 +3,9 @@ package dev.cetera.v2;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.golang.RawText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -332,12 +334,57 @@ final class V2StoreTest {
     @Test
     void aTreeThatNobodyCouldSaveIsRefused() {
         for (var name : List.of("a/b", "", "..")) {
-            assertUnreadable("{\"Root\":{\"Children\":{\"" + name + "\":{}}}}", "impossible name");
+            assertUnreadable("{\"Root\":{\"Children\":{\"" + name + "\":{}}}}", "invalid name");
         }
         var deep = "{\"Root\":" + "{\"Children\":{\"a\":".repeat(3000) + "{}" + "}}".repeat(3000) + "}";
         assertUnreadable(deep, "deeper than its text");
         assertUnreadable(
                 "{\"Root\":{\"ExpireTime\":\"+999999999-12-31T23:59:59Z\",\"Children\":{}}}",
                 "a time that Go can't write");
+    }
+
+    // ---- bytes that are not UTF-8 ----
+
+    private static ByteString latin1(String bytes) {
+        return ByteString.copyFrom(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private static Request.Builder putBytes(String path, String value) {
+        return request("PUT", "").setPathBytes(latin1(path)).setValBytes(latin1(value));
+    }
+
+    @Test
+    void valuesAreComparedAsBytes() {
+        done(putBytes("/1/k", "\377\376"));
+        for (var method : List.of("PUT", "DELETE")) {
+            assertThat(apply(request(method, "/1/k").setPrevValueBytes(latin1("\377\375"))))
+                    .isInstanceOf(V2Outcome.Refused.class);
+        }
+        done(putBytes("/1/k", "\200").setPrevValueBytes(latin1("\377\376")));
+        assertThat(RawText.bytes(Objects.requireNonNull(node("/1/k").value()))).isEqualTo(latin1("\200"));
+    }
+
+    @Test
+    void keysAreDistinguishedAndOrderedAsBytes() {
+        var ordered = List.of("/1/z", "/1/\200", "/1/\303", "/1/\303\251", "/1/\360\237\230\200", "/1/\376", "/1/\377");
+        for (var key : ordered.reversed()) {
+            done(putBytes(key, "v").setPrevExist(false));
+        }
+        assertThat(names("/1"))
+                .map(key -> RawText.bytes(key).toString(StandardCharsets.ISO_8859_1))
+                .isEqualTo(ordered);
+    }
+
+    /// Go escapes each invalid byte as U+FFFD, and the last of two equal names wins when it reads them back.
+    @Test
+    void aSnapshotReplacesEachInvalidByteAsGoDoes() throws IOException {
+        done(putBytes("/1/k\377", "\342\202"));
+        done(putBytes("/1/k\376", "first"));
+        assertThat(new String(store.save(), StandardCharsets.UTF_8))
+                .containsSubsequence(
+                        "\"k\\ufffd\":{", "\"Value\":\"first\"", "\"k\\ufffd\":{", "\"Value\":\"\\ufffd\\ufffd\"");
+        store.recover(store.save());
+        assertThat(names("/1")).containsExactly("/1/k\ufffd");
+        assertThat(node("/1/k\ufffd").value()).isEqualTo("\ufffd\ufffd");
     }
 }

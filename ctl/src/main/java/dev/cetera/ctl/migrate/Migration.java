@@ -1,6 +1,7 @@
 package dev.cetera.ctl.migrate;
 
 import dev.cetera.ctl.print.JsonPrinter;
+import dev.cetera.golang.RawText;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -28,11 +29,11 @@ public record Migration(Backend backend, long upTo) {
             var value = node.value();
             if (!node.dir() && value != null) {
                 put(KeyValue.put(
-                        node.key().getBytes(StandardCharsets.UTF_8),
+                        RawText.bytes(node.key()).toByteArray(),
                         node.createdIndex(),
                         node.modifiedIndex(),
                         VERSION,
-                        value.getBytes(StandardCharsets.UTF_8),
+                        RawText.bytes(value).toByteArray(),
                         0));
             }
         }
