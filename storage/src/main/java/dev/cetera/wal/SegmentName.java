@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 record SegmentName(long sequence, long index) {
     static final String NOT_FOUND = "wal: file not found";
 
+    /// The directory at the root of every new ext4 volume.
+    static final String LOST_AND_FOUND = "lost+found";
+
     private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
 
     @Override
@@ -35,7 +38,7 @@ record SegmentName(long sequence, long index) {
             var segment = parse(name);
             if (segment != null) {
                 segments.add(segment);
-            } else if (!name.endsWith(".tmp")) {
+            } else if (!name.endsWith(".tmp") && !name.equals(LOST_AND_FOUND)) {
                 log.line(Level.WARNING, "ignored file " + name + " in wal");
             }
         }

@@ -85,8 +85,8 @@ public final class Wal implements Closeable {
         this.spare = new SpareSegment(disk, dir, options.segmentBytes());
     }
 
-    /// Whether this member has a log already, as etcd 3.3 decides it: the directory is readable and holds
-    /// anything.
+    /// Returns whether the directory is readable and holds any file, as etcd 3.3 decides it. `lost+found` and the
+    /// leftover of an interrupted [#create] do not count.
     public static boolean exists(Disk disk, Path dir) {
         return WalDirectory.exists(disk, dir);
     }

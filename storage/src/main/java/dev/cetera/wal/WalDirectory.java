@@ -23,28 +23,47 @@ final class WalDirectory {
 
     private static final RepairLogger QUIET = (_, _) -> {};
 
+    /// The first segment while it is being written in an existing directory.
+    private static final String UNFINISHED = "first.tmp";
+
     private WalDirectory() {}
 
     static boolean exists(Disk disk, Path dir) {
         try {
-            return disk.isDirectory(dir) && !disk.list(dir).isEmpty();
+            return disk.isDirectory(dir) && holdsLog(disk, dir);
         } catch (IOException e) {
             // Not readable counts as not there; making the log will then fail, with the reason.
             return false;
         }
     }
 
-    /// The log is made under another name, complete and durable, before it gets its own.
+    /// Any file counts, as in etcd, except those that a new volume or an interrupted [#create] leaves.
+    private static boolean holdsLog(Disk disk, Path dir) throws IOException {
+        return disk.list(dir).stream()
+                .anyMatch(name -> !name.equals(SegmentName.LOST_AND_FOUND) && !name.equals(UNFINISHED));
+    }
+
+    /// Writes and syncs the first segment under a temporary name, then renames it. A directory that exists may be a
+    /// mount point or a link, so it is kept and the file is renamed. Otherwise the whole directory is, as in etcd.
     static Wal create(Disk disk, Path dir, Wal.Metadata metadata, WalOptions options) throws IOException {
-        if (exists(disk, dir)) {
-            throw new IOException("file already exists (" + dir + ")");
-        }
+        boolean inPlace = disk.isDirectory(dir);
         var temporary = dir.resolveSibling(dir.getFileName() + ".tmp");
-        deleteAll(disk, temporary);
-        disk.createDirectories(temporary);
         var first = new SegmentName(0, 0);
-        var file = Segment.openLocked(disk, temporary.resolve(first.toString()), OpenMode.CREATE_NEW);
+        if (inPlace) {
+            requireNoLog(disk, dir);
+        }
+        deleteAll(disk, temporary);
+        if (!inPlace) {
+            disk.createDirectories(temporary);
+        }
+        var path = inPlace ? dir.resolve(UNFINISHED) : temporary.resolve(first.toString());
+        var file = Segment.openLocked(disk, path, inPlace ? OpenMode.CREATE : OpenMode.CREATE_NEW);
         try {
+            if (inPlace) {
+                // Another process may have finished its log before this one got the lock.
+                requireNoLog(disk, dir);
+                file.truncate(0);
+            }
             file.allocate(options.segmentBytes());
             var head = new FrameBuffer(0);
             byte[] encoded = WalCodec.encode(metadata);
@@ -53,16 +72,35 @@ final class WalDirectory {
             int crc = head.crc();
             int size = head.drainTo(file, 0);
             file.sync();
-            disk.syncDirectory(temporary);
-            deleteAll(disk, dir);
-            disk.rename(temporary, dir);
-            disk.syncDirectory(parent(dir));
+            if (inPlace) {
+                disk.rename(path, dir.resolve(first.toString()));
+                disk.syncDirectory(dir);
+            } else {
+                disk.syncDirectory(temporary);
+                deleteAll(disk, dir);
+                disk.rename(temporary, dir);
+            }
+            syncParent(disk, dir);
             var resume = new Wal.Resume(encoded, HardState.NONE, 0, crc, size);
             return new Wal(disk, dir, options, List.of(new Segment(first, file)), resume);
         } catch (IOException | RuntimeException e) {
             try (file) {
                 throw e;
             }
+        }
+    }
+
+    private static void requireNoLog(Disk disk, Path dir) throws IOException {
+        if (holdsLog(disk, dir)) {
+            throw new IOException("file already exists (" + dir + ")");
+        }
+    }
+
+    /// Makes the directory's own name durable. A parent that is not writable, as above a mount point in a read-only
+    /// container, did not get that name from this member and may refuse the sync.
+    private static void syncParent(Disk disk, Path dir) throws IOException {
+        if (disk.isWritable(parent(dir))) {
+            disk.syncDirectory(parent(dir));
         }
     }
 
@@ -167,7 +205,7 @@ final class WalDirectory {
             disk.syncDirectory(dir);
             if (replay.hardState().equals(HardState.NONE) && replay.entries().isEmpty()) {
                 // The kill may have come before the log's own name was durable; nothing was appended before that.
-                disk.syncDirectory(parent(dir));
+                syncParent(disk, dir);
             }
             var resume = new Wal.Resume(
                     contents.metadata(), replay.hardState(), contents.lastIndex(), records.crc(), records.offset());

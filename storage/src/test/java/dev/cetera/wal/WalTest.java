@@ -9,6 +9,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
+import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
@@ -629,5 +630,45 @@ class WalTest {
         try (var files = Files.list(dir)) {
             assertThat(files).hasSize(4);
         }
+    }
+
+    @Test
+    void aVolumeKeepsItsLostAndFoundAndACrashLeavesAWholeLogOrNone() throws IOException {
+        boolean finished = false;
+        for (int operation = 1; !finished; operation++) {
+            var volume = new FakeDisk(operation);
+            volume.put(DIR.resolve("lost+found/#12"), new byte[1]);
+            volume.failAt(volume.operations() + operation, Fault.CRASH);
+            try {
+                var _ = Wal.create(volume, DIR, METADATA, SMALL);
+                finished = true;
+            } catch (SimulatedCrash _) {
+                // The outcomes are checked below.
+            }
+            for (int outcome = 0; outcome < 10; outcome++) {
+                var after = outcome == 0 ? volume.kill() : volume.crash();
+                if (!Wal.exists(after, DIR)) {
+                    assertThat(finished).isFalse();
+                    Wal.create(after, DIR, METADATA, SMALL).close();
+                }
+                assertThat(Wal.read(after, DIR, SnapshotMark.NONE).metadata()).isEqualTo(METADATA);
+                assertThat(after.list(DIR.resolve("lost+found"))).containsExactly("#12");
+            }
+        }
+    }
+
+    /// A mount point cannot be replaced, and a link must not be.
+    @Test
+    void anExistingDirectoryOrALinkToOneIsKept(@TempDir Path root) throws IOException {
+        var volume = Files.createDirectory(root.resolve("volume"));
+        var target = Files.createDirectory(root.resolve("target"));
+        var link = Files.createSymbolicLink(root.resolve("link"), target);
+        for (var dir : List.of(volume, link)) {
+            var inode = Files.getAttribute(dir, "unix:ino");
+            Wal.create(Disk.real(), dir, METADATA, SMALL).close();
+            assertThat(Files.getAttribute(dir, "unix:ino")).isEqualTo(inode);
+        }
+        assertThat(link).isSymbolicLink();
+        assertThat(Wal.read(Disk.real(), target, SnapshotMark.NONE).metadata()).isEqualTo(METADATA);
     }
 }
