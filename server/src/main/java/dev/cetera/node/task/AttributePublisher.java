@@ -93,6 +93,7 @@ final class AttributePublisher {
             known = true;
             LOG.info("published {Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls())
                     + "]} to cluster " + MemberId.text(clusterId));
+            PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));
             published.run();
         }
     }
