@@ -87,6 +87,16 @@ final class RaftEffects implements RaftLoop.Effects {
     }
 
     @Override
+    public void submitted(long requestId, long term) {
+        proposer.submitted(requestId, term);
+    }
+
+    @Override
+    public void abandonBefore(long term) {
+        proposer.abandonBefore(term, nodeMetrics::proposalFailed);
+    }
+
+    @Override
     public void changed(Status before, Status now) {
         boolean newTerm = now.term() != before.term();
         if (before.role() == Role.LEADER && (newTerm || now.role() != Role.LEADER)) {

@@ -28,7 +28,13 @@ public final class PendingProposals<T> {
             Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 4);
 
     /// A waiting client, with its start time and deadline.
-    public record Waiter<T>(Callback<T> answer, int bytes, long startedNanos, long deadlineNanos) {}
+    ///
+    /// @param term the term in which raft appended or forwarded the proposal; 0 until then
+    public record Waiter<T>(Callback<T> answer, int bytes, long startedNanos, long deadlineNanos, AtomicLong term) {
+        public Waiter(Callback<T> callback, int bytes, long startedNanos, long deadlineNanos) {
+            this(callback, bytes, startedNanos, deadlineNanos, new AtomicLong());
+        }
+    }
 
     private final ConcurrentHashMap<Long, Waiter<T>> waiting = new ConcurrentHashMap<>();
     /// In order, so that they are refused in order.
@@ -127,5 +133,30 @@ public final class PendingProposals<T> {
         closed = true;
         waiting.keySet().forEach(id -> refuse(id, Refusal.STOPPED));
         List.copyOf(held).forEach(this::refuseHeld);
+    }
+
+    /// Records that raft appended or forwarded a proposal in `term`.
+    ///
+    /// @return false if no client waits for it here
+    boolean submitted(long id, long term) {
+        var found = waiting.get(id);
+        if (found != null) {
+            found.term().setRelease(term);
+        }
+        return found != null;
+    }
+
+    /// Fails the proposals that were submitted before `term`. Their outcome is unknown, because a delayed message
+    /// may still carry one to the new leader.
+    ///
+    /// @param failed called for each of them
+    void abandonBefore(long term, Runnable failed) {
+        waiting.forEach((id, waiter) -> {
+            long submitted = waiter.term().get();
+            if (submitted != 0 && submitted < term) {
+                failed.run();
+                refuse(id, Refusal.TIMED_OUT_LEADER_FAILED);
+            }
+        });
     }
 }

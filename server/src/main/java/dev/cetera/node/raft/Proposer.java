@@ -174,6 +174,19 @@ public final class Proposer {
         changes.expire(nowNanos, why);
     }
 
+    /// Records that raft appended or forwarded a proposal in `term`.
+    public void submitted(long requestId, long term) {
+        var _ = requests.submitted(requestId, term) || changes.submitted(requestId, term);
+    }
+
+    /// Fails the proposals of earlier terms than `term` with an unknown outcome.
+    ///
+    /// @param failed called for each request, but not for membership changes
+    public void abandonBefore(long term, Runnable failed) {
+        requests.abandonBefore(term, failed);
+        changes.abandonBefore(term, () -> {});
+    }
+
     public void close() {
         requests.close();
         changes.close();

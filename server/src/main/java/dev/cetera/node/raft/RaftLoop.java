@@ -21,6 +21,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.raftpb.RaftCodec;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,6 +99,12 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         /// A proposal will never be applied on account of this member.
         void refused(long requestId, Refusal why);
 
+        /// A proposal was appended, or forwarded to the leader, in `term`.
+        void submitted(long requestId, long term);
+
+        /// The proposals of earlier terms that are still unapplied are probably lost; see [LostProposalDetector].
+        void abandonBefore(long term);
+
         /// Role, term or leader are different from before.
         void changed(Status before, Status now);
     }
@@ -116,6 +123,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private boolean toldAlone;
     private final int electionTicks;
     private final long requestNanos;
+    private final LostProposalDetector lostProposals = new LostProposalDetector();
+    private final LostLogDetector lostLog = new LostLogDetector();
     private final HeartbeatMonitor pace;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
@@ -194,10 +203,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     }
 
     @Override
-    public void on(List<Input> batch) {
+    public void on(List<Input> batch) throws IOException {
         for (var input : batch) {
             step(input);
         }
+        lostLog.check(raft);
         retention.trim(raft);
         if (fastForward && aloneWithoutLeader(raft.status())) {
             if (!toldAlone) {
@@ -227,6 +237,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                     raft.tick();
                 }
                 deferredProposals.expire(time.nanos());
+                lostProposals.tick(raft, effects::abandonBefore);
+                lostLog.tick();
             }
             case Input.Campaign() -> raft.campaign();
             case Input.Received received -> receive(received);
@@ -292,6 +304,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             RaftLogger.urged(raft.status(), urge.from());
         }
         var stepError = raft.step(message);
+        lostLog.stepped(message, stepError);
         if (stepError != null) {
             inboundFilter.refused(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
         }
@@ -340,6 +353,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                         case NO_LEADER, TRANSFERRING -> Refusal.NO_LEADER;
                         case TOO_MUCH_UNCOMMITTED, CONFIGURATION_PENDING, LAST_VOTER -> Refusal.TOO_MANY_REQUESTS;
                     });
+        } else {
+            effects.submitted(id, raft.status().term());
         }
     }
 

@@ -3,13 +3,17 @@ package dev.cetera.node.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.cluster.Members;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
+import dev.cetera.raft.Message;
 import dev.cetera.raft.Role;
 import dev.cetera.wal.WalOptions;
 import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Who leads, for how long, and what becomes of proposals meanwhile.
@@ -566,6 +570,69 @@ class LeadershipTest {
             }
             cluster.pass(7_500);
             assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
+        }
+    }
+
+    // ---- proposals that a leader change loses ----
+
+    @Test
+    void aProposalLostInALeaderChangeEndsSoonAfterTheNewTermIsAppliedAndIsNotRepeated() throws Exception {
+        for (boolean proposerSucceeds : new boolean[] {false, true}) {
+            try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+                var old = cluster.leader();
+                var proposer = cluster.follower();
+                var third = cluster.all.values().stream()
+                        .filter(one -> one != old && one != proposer)
+                        .findFirst()
+                        .orElseThrow();
+                // A Go leader drops forwarded proposals while it transfers leadership.
+                cluster.weather = messages -> messages.getFirst() instanceof Message.Propose ? List.of() : messages;
+                var put = proposer.put("key", "value");
+                var change = new Kept<ConfChangeResult>();
+                long thirdId = third.id();
+                proposer.engine().proposer().reconfigure(id -> Members.remove(id, thirdId), change);
+                cluster.pass(500);
+                assertThat(put.isOpen()).as("its leader may still commit it").isTrue();
+                cluster.weather = messages -> messages;
+
+                old.engine().transferLeader((proposerSucceeds ? proposer : third).id(), new Kept<>());
+                cluster.settle();
+                cluster.pass(200);
+                assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
+                assertThat(change.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
+                cluster.pass(8_000);
+                assertThat(cluster.leader().versionOf("key")).isZero();
+                assertThat(cluster.leader().engine().membership().ids()).hasSize(3);
+            }
+        }
+    }
+
+    @Test
+    void aProposalOfTheNewTermOutlivesThoseOfTheOldOne() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var old = cluster.leader();
+            old.engine().transferLeader(cluster.follower().id(), new Kept<>());
+            cluster.settle();
+            cluster.leader().stuck.add(Engine.Stage.RAFT);
+            var put = old.put("key", "value");
+            cluster.pass(500);
+            cluster.leader().stuck.clear();
+            cluster.pass(100);
+            assertThat(put.values).hasSize(1);
+        }
+    }
+
+    @Test
+    void aProposalThatTheOldLeaderForwardsAfterItsTransferSucceeds() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var next = cluster.follower();
+            cluster.leader().engine().transferLeader(next.id(), new Kept<>());
+            var puts = cluster.all.values().stream()
+                    .map(one -> one.put("key", "value"))
+                    .toList();
+            cluster.pass(300);
+            assertThat(next.leads()).isTrue();
+            assertThat(puts).allSatisfy(put -> assertThat(put.values).hasSize(1));
         }
     }
 }

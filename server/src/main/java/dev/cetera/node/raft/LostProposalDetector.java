@@ -1,0 +1,31 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.raft.Raft;
+import java.util.function.LongConsumer;
+
+/// Decides when to stop waiting for the proposals of earlier terms. Once an entry of a new term is applied, no entry
+/// of an earlier term can follow, so a proposal that is still pending was dropped or overwritten.
+///
+/// The exception is a proposal that the old leader forwards to its successor, as happens in every leadership transfer
+/// under load. One more tick lets those succeed.
+///
+/// Confined to the "raft" loop.
+final class LostProposalDetector {
+    /// The term of the last applied entry at the previous tick.
+    private long appliedTerm;
+
+    private long reportedTerm;
+
+    /// @param abandonBefore called once with each term that was already applied at the previous tick
+    void tick(Raft raft, LongConsumer abandonBefore) {
+        if (appliedTerm > reportedTerm) {
+            reportedTerm = appliedTerm;
+            abandonBefore.accept(reportedTerm);
+        }
+        long applied = raft.status().applied();
+        // While a snapshot is being installed, the log starts after the applied index.
+        if (applied >= raft.firstIndex() - 1) {
+            appliedTerm = raft.termAt(applied);
+        }
+    }
+}
