@@ -14,6 +14,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
@@ -37,9 +38,11 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -86,7 +89,22 @@ public final class Cetera implements AutoCloseable {
     ///     the member or exit
     /// @throws IOException if the member cannot start; the message is meant for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
-        return start(config, DiskMember::start, _ -> {}, end);
+        var cetera = start(config, DiskMember::start, _ -> {}, end);
+        if (isSingleMember(config)) {
+            // Its clients have no other member to fail over to, and may connect as soon as this returns.
+            try {
+                Objects.requireNonNull(cetera.clientPort).listen();
+            } catch (IOException failed) {
+                cetera.close();
+                throw failed;
+            }
+        }
+        return cetera;
+    }
+
+    private static boolean isSingleMember(Config config) {
+        return Arrays.stream(config.bootstrap().initialCluster().split(",", -1))
+                .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
     /// As above, with any kind of member.
@@ -166,7 +184,11 @@ public final class Cetera implements AutoCloseable {
 
     private void serve(Node node, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
         var router = OpsRoutes.client(node, metrics, logLevel);
-        client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
+        try {
+            client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
+        } catch (BindFailure failed) {
+            throw new CompletionException(failed);
+        }
         if (!config.web().origins().isEmpty()) {
             LOG.info("cors = " + String.join(",", config.web().origins()));
         }

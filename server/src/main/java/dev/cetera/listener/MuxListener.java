@@ -30,7 +30,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.group.ChannelGroup;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
@@ -83,6 +82,7 @@ public final class MuxListener implements AutoCloseable {
 
     private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
 
+    private final List<ListenSocket> sockets;
     private final List<Server> servers;
     private final List<SocketAddress> files;
     private final CompletableFuture<HttpRouter> opened;
@@ -126,11 +126,12 @@ public final class MuxListener implements AutoCloseable {
 
     private MuxListener(
             List<Address> addresses,
-            List<Server> servers,
+            List<ListenSocket> sockets,
             ListenerContext lines,
             CompletableFuture<HttpRouter> opened,
             DeferredRegistry services) {
-        this.servers = servers;
+        this.sockets = sockets;
+        this.servers = sockets.stream().map(ListenSocket::server).toList();
         this.files = addresses.stream()
                 .map(Address::socket)
                 .filter(address -> !(address instanceof InetSocketAddress))
@@ -141,7 +142,8 @@ public final class MuxListener implements AutoCloseable {
         this.services = services;
     }
 
-    /// Binds all addresses for clients; connections wait until [#serve].
+    /// Binds all addresses for clients. A fixed TCP port refuses connections until [#listen] or [#serve], so that
+    /// clients fail over to another member instead of waiting for this one.
     ///
     /// @param maxMessageBytes of a request; the services refuse what is larger
     /// @param front           as of [#forMembers]
@@ -171,12 +173,13 @@ public final class MuxListener implements AutoCloseable {
                         services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
                 eventLoops.unsent());
         var bytes = new Bytes(metrics);
-        var servers = listen(
+        var sockets = bind(
                 addresses,
+                ListenSocket::reserve,
                 address -> builder(eventLoops, address, maxMessageBytes, keepAlive, lines, services)
                         .workerEventLoopGroup(eventLoops.workers())
                         .addStreamTracerFactory(bytes));
-        return new MuxListener(addresses, servers, lines, opened, services);
+        return new MuxListener(addresses, sockets, lines, opened, services);
     }
 
     /// Binds all addresses for the other members. Until [#serve] gRPC waits, and plain HTTP gets `startupPolicy`.
@@ -209,11 +212,12 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.membersHandshakes(),
                 DirectServices.uncounted(services),
                 eventLoops.unsent());
-        var servers = listen(
+        var sockets = bind(
                 addresses,
+                ListenSocket::listen,
                 address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, lines, services)
                         .workerEventLoopGroup(eventLoops.members()));
-        return new MuxListener(addresses, servers, lines, opened, services);
+        return new MuxListener(addresses, sockets, lines, opened, services);
     }
 
     /// All but the event loops.
@@ -251,22 +255,28 @@ public final class MuxListener implements AutoCloseable {
         return builder;
     }
 
-    /// One server for each address; none is left behind when one can't be bound.
-    private static List<Server> listen(List<Address> addresses, Function<Address, NettyServerBuilder> builder)
+    @FunctionalInterface
+    private interface Binding {
+        void bind(ListenSocket socket) throws BindFailure;
+    }
+
+    /// Creates one server per address. If an address cannot be bound, all are released.
+    private static List<ListenSocket> bind(
+            List<Address> addresses, Binding binding, Function<Address, NettyServerBuilder> builder)
             throws BindFailure {
-        var servers = new ArrayList<Server>();
-        for (var address : addresses) {
-            try {
-                SocketFiles.prepare(address.socket());
-                var server = builder.apply(address).build();
-                servers.add(server); // before it starts: gRPC keeps all that were built until they are shut down
-                var _ = server.start();
-            } catch (IOException failed) {
-                servers.forEach(Server::shutdownNow);
-                throw new BindFailure(SocketFiles.network(address.socket()), address.shown(), failed);
+        var sockets = new ArrayList<ListenSocket>();
+        try {
+            for (var address : addresses) {
+                var socket = new ListenSocket(address, builder.apply(address).build());
+                sockets.add(socket); // before it starts: gRPC keeps all that were built until they are shut down
+                binding.bind(socket);
             }
+        } catch (BindFailure failed) {
+            sockets.forEach(ListenSocket::shutdown);
+            sockets.forEach(socket -> socket.server().shutdownNow());
+            throw failed;
         }
-        return List.copyOf(servers);
+        return List.copyOf(sockets);
     }
 
     private static void pings(NettyServerBuilder builder, KeepAlive keepAlive) {
@@ -280,16 +290,24 @@ public final class MuxListener implements AutoCloseable {
         }
     }
 
-    /// Lets the waiting connections in.
-    public void serve(HandlerRegistry registry, HttpRouter router) {
+    /// Listens on the reserved addresses. Connections wait until [#serve].
+    public void listen() throws BindFailure {
+        for (var socket : sockets) {
+            socket.listen();
+        }
+    }
+
+    /// Serves the waiting connections and all later ones.
+    public void serve(HandlerRegistry registry, HttpRouter router) throws BindFailure {
         services.registry = registry;
         opened.complete(router);
+        listen();
     }
 
     /// Those that have a port, in the order in which they were given.
     public List<InetSocketAddress> addresses() {
-        return servers.stream()
-                .flatMap(server -> server.getListenSockets().stream())
+        return sockets.stream()
+                .flatMap(socket -> socket.addresses().stream())
                 .filter(InetSocketAddress.class::isInstance)
                 .map(InetSocketAddress.class::cast)
                 .toList();
@@ -300,7 +318,7 @@ public final class MuxListener implements AutoCloseable {
     ///
     /// @param ending how many calls are under way that will end
     public void drain(long graceMillis, LongSupplier ending) throws InterruptedException {
-        servers.forEach(Server::shutdown);
+        sockets.forEach(ListenSocket::shutdown);
         plain.forEach(GracefulCloseHandler::leave);
         var plainEnded = plain.newCloseFuture();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
@@ -316,7 +334,7 @@ public final class MuxListener implements AutoCloseable {
 
     @Override
     public void close() {
-        servers.forEach(Server::shutdown); // or who is cut off could come back, again and again
+        sockets.forEach(ListenSocket::shutdown); // or who is cut off could come back, again and again
         // Without a word: gRPC would end each stream with a code by which clients think that they gave up themselves.
         Connections.abortAll(grpc);
         servers.forEach(Server::shutdownNow);

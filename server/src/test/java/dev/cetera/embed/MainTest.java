@@ -20,8 +20,11 @@ import io.grpc.ServerServiceDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -453,5 +456,57 @@ final class MainTest {
                     .contains("etcd_cluster_version{cluster_version=\"3.3\"} 1\n");
         }
         assertThat(fake.closed).isTrue();
+    }
+
+    private Config withClientUrls(String urls) {
+        var args = arguments();
+        args[2] = "--listen-client-urls=" + urls;
+        return ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
+    }
+
+    /// A client that is refused fails over to another member; one that is accepted waits.
+    @Test
+    void theClientPortIsReservedButRefusesConnectionsUntilTheMemberServes() throws Exception {
+        var fake = new Fake(new CompletableFuture<>());
+        int port = freePort();
+        var config = withClientUrls("http://" + QUIET + ":" + port);
+        try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {});
+                var http = HttpClient.newHttpClient()) {
+            assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
+            assertThatThrownBy(() -> new Socket(QUIET, port).close()).isInstanceOf(ConnectException.class);
+            assertThatThrownBy(() -> Cetera.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
+                    .hasMessage("listen tcp " + QUIET + ":" + port + ": bind: address already in use");
+            fake.ready.complete(null);
+            cetera.awaitServing(10_000);
+            assertThat(http.send(page(port, "/version"), BodyHandlers.ofString())
+                            .statusCode())
+                    .isEqualTo(200);
+        }
+    }
+
+    @Test
+    void aMemberThatIsClosedBeforeItServesReleasesItsClientPort() throws Exception {
+        var fake = new Fake(new CompletableFuture<>());
+        int port = freePort();
+        Cetera.start(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
+                .close();
+        fake.ready.complete(null);
+        try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(QUIET))) {
+            assertThat(socket.isBound()).isTrue();
+        }
+    }
+
+    @Test
+    void anEmbeddedSingleMemberAcceptsConnectionsWhenItsStartReturns(@TempDir Path data) throws Exception {
+        int port = freePort();
+        var config = Config.ofFlags(
+                "--data-dir=" + data,
+                "--listen-peer-urls=http://127.0.0.1:0",
+                "--listen-client-urls=http://" + QUIET + ":" + port,
+                "--advertise-client-urls=http://" + QUIET + ":" + port);
+        try (var _ = Cetera.start(config, _ -> {});
+                var socket = new Socket(QUIET, port)) {
+            assertThat(socket.isConnected()).isTrue();
+        }
     }
 }

@@ -56,7 +56,7 @@ public final class PeerServer implements AutoCloseable {
                 times);
     }
 
-    public void serve() {
+    public void serve() throws BindFailure {
         port.serve(
                 new Services(node, LIMITS, new Metrics(Metrics.Detail.BASIC), List.of()), PeerEndpoints.router(node));
     }
