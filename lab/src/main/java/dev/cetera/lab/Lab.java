@@ -9,6 +9,7 @@ import dev.cetera.lab.load.Pauses;
 import dev.cetera.lab.micro.MicroCommand;
 import dev.cetera.lab.mutation.MutationsCommand;
 import dev.cetera.lab.sim.SimCommand;
+import dev.cetera.lab.upgrade.UpgradeCommand;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -28,7 +29,8 @@ import picocli.CommandLine.Command;
             MicroCommand.class,
             MutationsCommand.class,
             Pauses.class,
-            SimCommand.class
+            SimCommand.class,
+            UpgradeCommand.class
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class Lab {

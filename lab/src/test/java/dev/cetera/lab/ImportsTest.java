@@ -34,7 +34,7 @@ class ImportsTest {
             peer.codec peer.client peer.api peer.rafthttp
             training embed
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz lab.load
-            lab.micro lab.mutation lab
+            lab.micro lab.mutation lab.upgrade lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of

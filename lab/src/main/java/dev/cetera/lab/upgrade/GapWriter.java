@@ -1,0 +1,90 @@
+package dev.cetera.lab.upgrade;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.RawConnection;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+
+/// A client that puts one key after another, moves to the next member on any error, and records the longest time
+/// between two acknowledgements.
+///
+/// Thread-safe: its own thread writes, and the results are atomics.
+final class GapWriter implements AutoCloseable {
+    /// Longer than a member's request timeout, so that the client's own deadline hides no stall.
+    private static final Duration DEADLINE = Duration.ofSeconds(10);
+
+    private static final long PAUSE_NANOS = 2_000_000;
+
+    private static final PutRequest PUT = PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("upgrade"))
+            .setValue(ByteString.copyFromUtf8("value"))
+            .build();
+
+    /// What the client does after a successful put.
+    enum Routing {
+        STICKY,
+        ROUND_ROBIN
+    }
+
+    private final List<RawConnection> connections;
+    private final Routing routing;
+    private final Thread thread;
+    private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicReference<Duration> longestGap = new AtomicReference<>(Duration.ZERO);
+    private volatile boolean closed;
+
+    /// Starts to write to the member at index `first`.
+    GapWriter(List<Member> members, int first, Routing routing) {
+        this.connections = members.stream().map(RawConnection::new).toList();
+        this.routing = routing;
+        this.thread = Thread.ofPlatform().daemon().name("gap-writer").start(() -> write(first));
+    }
+
+    private void write(int first) {
+        int current = first;
+        long last = System.nanoTime();
+        while (!closed) {
+            boolean moveOn = routing == Routing.ROUND_ROBIN;
+            try {
+                var _ = connections.get(current).kv(DEADLINE).put(PUT);
+                long now = System.nanoTime();
+                var gap = Duration.ofNanos(now - last);
+                longestGap.updateAndGet(longest -> gap.compareTo(longest) > 0 ? gap : longest);
+                last = now;
+                acknowledged.incrementAndGet();
+            } catch (StatusRuntimeException _) {
+                moveOn = true;
+            }
+            if (moveOn) {
+                current = (current + 1) % connections.size();
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    Routing routing() {
+        return routing;
+    }
+
+    long acknowledged() {
+        return acknowledged.get();
+    }
+
+    /// Returns the longest gap that has ended since the previous call.
+    Duration takeLongestGap() {
+        return longestGap.getAndSet(Duration.ZERO);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        thread.interrupt();
+        connections.forEach(RawConnection::close);
+    }
+}

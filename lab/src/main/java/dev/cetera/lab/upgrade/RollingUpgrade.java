@@ -1,0 +1,100 @@
+package dev.cetera.lab.upgrade;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.upgrade.GapWriter.Routing;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/// One rolling upgrade of a cluster of three under writes. One sticky client starts on each member, and one more
+/// client sends each put to the next member, so it also meets every member that is starting.
+///
+/// Confined to the thread that creates it.
+final class RollingUpgrade {
+    /// Puts that each client completes after a restart, before the next one.
+    private static final int PUTS_BETWEEN_RESTARTS = 100;
+
+    /// The program that leads while the cluster is mixed.
+    enum Leading {
+        /// The followers are replaced first.
+        OLD,
+        /// The leader is replaced second, and hands over to the member that was replaced first.
+        NEW
+    }
+
+    /// One restart, and the longest write gap of each kind of client.
+    record Step(String description, Map<Routing, Duration> gaps) {
+        Duration longestGap() {
+            return Collections.max(gaps.values());
+        }
+    }
+
+    private final Cluster cluster;
+    private final Program from;
+    private final Program to;
+    private final List<GapWriter> writers = new ArrayList<>();
+    private final List<Step> steps = new ArrayList<>();
+
+    /// @param cluster three members that are not started yet
+    RollingUpgrade(Cluster cluster, Program from, Program to) {
+        this.cluster = cluster;
+        this.from = from;
+        this.to = to;
+    }
+
+    List<Step> run(Leading leading) throws IOException, InterruptedException {
+        var members = cluster.start(Collections.nCopies(3, from)).members();
+        try {
+            for (int first = 0; first < members.size(); first++) {
+                writers.add(new GapWriter(members, first, Routing.STICKY));
+            }
+            writers.add(new GapWriter(members, 0, Routing.ROUND_ROBIN));
+            var _ = awaitPutsAndTakeGaps(); // warm-up
+            var leader = cluster.leader();
+            var followers = cluster.others(leader);
+            restart(followers.getFirst(), to);
+            if (leading == Leading.NEW) {
+                // etcd 3.2 has no MoveLeader, but a leader that stops picks the member that was connected longest.
+                restart(followers.getLast(), from);
+                restart(leader, to);
+                restart(followers.getLast(), to);
+            } else {
+                restart(followers.getLast(), to);
+                restart(leader, to);
+            }
+            return List.copyOf(steps);
+        } finally {
+            writers.forEach(GapWriter::close);
+        }
+    }
+
+    private void restart(Member member, Program next) throws IOException, InterruptedException {
+        var description = (cluster.leader() == member ? "leader " : "follower ")
+                + member.program().name() + " -> " + next.name();
+        member.terminate();
+        member.launch(next);
+        member.awaitHealthy(Cluster.PATIENCE);
+        var gaps = awaitPutsAndTakeGaps();
+        steps.add(new Step(description + ", then " + cluster.leader().program().name() + " leads", gaps));
+    }
+
+    private Map<Routing, Duration> awaitPutsAndTakeGaps() {
+        var targets = writers.stream()
+                .map(writer -> writer.acknowledged() + PUTS_BETWEEN_RESTARTS)
+                .toList();
+        var gaps = new EnumMap<Routing, Duration>(Routing.class);
+        for (int i = 0; i < writers.size(); i++) {
+            var writer = writers.get(i);
+            long target = targets.get(i);
+            cluster.eventually("puts are acknowledged", () -> writer.acknowledged() >= target);
+            gaps.merge(writer.routing(), writer.takeLongestGap(), (a, b) -> a.compareTo(b) > 0 ? a : b);
+        }
+        return gaps;
+    }
+}
