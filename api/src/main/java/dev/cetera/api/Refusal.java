@@ -96,7 +96,10 @@ public enum Refusal {
     RAW_USER_NOT_FOUND(Code.UNKNOWN, "auth: user not found"),
     RAW_INVALID_TOKEN(Code.UNKNOWN, "auth: invalid auth token"),
 
-    CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster");
+    CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
+
+    /// A login at a member whose JWT configuration has no private key.
+    VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key");
 
     private final Code code;
     private final String text;

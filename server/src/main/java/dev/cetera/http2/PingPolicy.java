@@ -49,7 +49,8 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
             ctx.pipeline().addBefore(ctx.name(), null, this);
         }
         long now = System.nanoTime();
-        if (pings < (hasCalls ? FREE_PINGS : 1) || now - acceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
+        if (pings < (hasCalls ? FREE_PINGS : 1)
+                || now - acceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
             pings = Math.min(FREE_PINGS, pings + 1);
             acceptedNanos = now;
         } else if (++strikes > MAX_STRIKES) {

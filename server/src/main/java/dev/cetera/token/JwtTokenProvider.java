@@ -8,6 +8,7 @@ import com.nimbusds.jose.JWSSigner;
 import com.nimbusds.jose.JWSVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import dev.cetera.api.Refusal;
 import java.text.ParseException;
 import java.time.InstantSource;
 import java.util.Date;
@@ -24,16 +25,21 @@ public final class JwtTokenProvider implements TokenProvider {
     private static final int MAX_LENGTH = 16 << 10;
 
     private final JWSAlgorithm algorithm;
-    private final JWSSigner signer;
+    private final @Nullable JWSSigner signer;
     private final JWSVerifier verifier;
     private final long ttlSeconds;
     private final InstantSource clock;
 
     /// Tokens of one way of signing; those of others are not read.
     ///
+    /// @param signer     null to verify only
     /// @param ttlSeconds 0 for tokens without an end
     JwtTokenProvider(
-            JWSAlgorithm algorithm, JWSSigner signer, JWSVerifier verifier, long ttlSeconds, InstantSource clock) {
+            JWSAlgorithm algorithm,
+            @Nullable JWSSigner signer,
+            JWSVerifier verifier,
+            long ttlSeconds,
+            InstantSource clock) {
         this.algorithm = algorithm;
         this.signer = signer;
         this.verifier = verifier;
@@ -83,7 +89,15 @@ public final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public NewToken issue(String user, long revision) {
+    public Refusal refusal() {
+        return Refusal.VERIFY_ONLY;
+    }
+
+    @Override
+    public @Nullable NewToken issue(String user, long revision) {
+        if (signer == null) {
+            return null;
+        }
         var claims = new JWTClaimsSet.Builder().claim("username", user).claim("revision", revision);
         if (ttlSeconds > 0) {
             claims.expirationTime(Date.from(clock.instant().plusSeconds(ttlSeconds)));

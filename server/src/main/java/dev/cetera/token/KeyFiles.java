@@ -60,6 +60,15 @@ final class KeyFiles {
         }
     }
 
+    /// Returns an HMAC secret: all bytes of the file, including a final newline, as in etcd.
+    static byte[] secret(String path) throws IOException {
+        try {
+            return Files.readAllBytes(Path.of(path));
+        } catch (IOException unreadable) {
+            throw new IOException("failed to read private key (" + path + ") for jwt: " + unreadable, unreadable);
+        }
+    }
+
     /// The JDK reads only PKCS#8, so the bytes are also tried inside a PKCS#8 envelope for RSA and for their curve.
     private static PrivateKey parsePrivate(byte[] der) throws GeneralSecurityException {
         var key = HexFormat.of().formatHex(der);
@@ -67,7 +76,7 @@ final class KeyFiles {
         CURVES.stream()
                 .filter(curve -> key.contains(tlv("a0", curve)))
                 .forEach(curve -> candidates.add(pkcs8(EC + curve, key)));
-        var failure = new GeneralSecurityException("the file contains no RSA or EC private key");
+        var failure = new GeneralSecurityException("the file contains no RSA, EC or Ed25519 private key");
         for (var candidate : candidates) {
             for (var algorithm : List.of("RSA", "EC", "Ed25519")) {
                 try {
@@ -111,7 +120,7 @@ final class KeyFiles {
     /// The key knows its own kind; the JDK wants to be told.
     private static PublicKey parsed(byte[] der) throws GeneralSecurityException {
         GeneralSecurityException last = new GeneralSecurityException("unknown key algorithm");
-        for (var kind : List.of("RSA", "EC")) {
+        for (var kind : List.of("RSA", "EC", "Ed25519")) {
             try {
                 return KeyFactory.getInstance(kind).generatePublic(new X509EncodedKeySpec(der));
             } catch (GeneralSecurityException other) {

@@ -8,24 +8,34 @@ import com.nimbusds.jose.crypto.ECDSASigner;
 import com.nimbusds.jose.crypto.ECDSAVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
 import dev.cetera.golang.GoDuration;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Creates the [TokenProvider] that `--auth-token` selects: `simple`, `jwt,pub-key=F,priv-key=F,sign-method=M` with an
-/// optional `ttl=5m`, or none. etcd 3.3 signs only with RSA; the ECDSA methods come from later releases. Stateless.
+/// optional `ttl=5m`, or none. etcd 3.3 signs only with RSA and needs both keys; the other methods, and a single key,
+/// come from later releases. Stateless.
 public final class TokenOptions {
     private static final String INVALID = "auth: invalid auth options";
     private static final Set<String> KNOWN = Set.of("sign-method", "pub-key", "priv-key", "ttl");
+    private static final List<String> METHODS = List.of(
+            "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA", "HS256", "HS384",
+            "HS512");
     private static final long DEFAULT_TTL_SECONDS = 300;
 
     private TokenOptions() {}
@@ -80,28 +90,61 @@ public final class TokenOptions {
             }
         }
         var method = JWSAlgorithm.parse(required(options, "sign-method"));
-        var publicKey = KeyFiles.publicKey(required(options, "pub-key"));
-        var privateKey = KeyFiles.privateKey(required(options, "priv-key"));
-        JWSSigner signer;
-        JWSVerifier verifier;
+        if (!METHODS.contains(method.getName())) {
+            throw invalid("sign-method must be one of " + String.join(", ", METHODS));
+        }
+        Signatures signatures;
         try {
-            if (JWSAlgorithm.Family.RSA.contains(method)) {
-                signer = new RSASSASigner(privateKey);
-                var key = (RSAPublicKey) publicKey;
-                verifier = method.getName().startsWith("PS") ? new PssVerifier(key) : new RSASSAVerifier(key);
-            } else if (JWSAlgorithm.Family.EC.contains(method) && !JWSAlgorithm.ES256K.equals(method)) {
-                signer = new ECDSASigner((ECPrivateKey) privateKey);
-                verifier = new ECDSAVerifier((ECPublicKey) publicKey);
-            } else {
-                throw invalid(
-                        "sign-method must be one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512");
-            }
-        } catch (JOSEException | ClassCastException | IllegalArgumentException unfit) {
+            signatures = JWSAlgorithm.Family.HMAC_SHA.contains(method)
+                    ? symmetric(method, required(options, "priv-key"))
+                    : asymmetric(method, options.getOrDefault("pub-key", ""), options.getOrDefault("priv-key", ""));
+        } catch (JOSEException | GeneralSecurityException | ClassCastException | IllegalArgumentException unfit) {
             throw new IOException(INVALID + ": --auth-token: the keys do not match " + method, unfit);
         }
-        var tokens = new JwtTokenProvider(method, signer, verifier, ttlSeconds(options), InstantSource.system());
+        var tokens = new JwtTokenProvider(
+                method, signatures.signer(), signatures.verifier(), ttlSeconds(options), InstantSource.system());
         requireReadable(tokens);
         return tokens;
+    }
+
+    /// @param signer null without a private key
+    private record Signatures(@Nullable JWSSigner signer, JWSVerifier verifier) {}
+
+    private static Signatures symmetric(JWSAlgorithm method, String secretFile) throws IOException {
+        var secret = KeyFiles.secret(secretFile);
+        if (secret.length == 0) {
+            throw invalid("the secret in " + secretFile + " is empty");
+        }
+        var hmac = new HmacSignatures(method, secret);
+        return new Signatures(hmac, hmac);
+    }
+
+    private static Signatures asymmetric(JWSAlgorithm method, String publicFile, String privateFile)
+            throws IOException, GeneralSecurityException, JOSEException {
+        var privateKey = privateFile.isEmpty() ? null : KeyFiles.privateKey(privateFile);
+        PublicKey publicKey;
+        if (!publicFile.isEmpty()) {
+            publicKey = KeyFiles.publicKey(publicFile);
+        } else if (privateKey != null) {
+            publicKey = PublicKeys.of(privateKey);
+        } else {
+            throw invalid("neither pub-key nor priv-key is given");
+        }
+        if (JWSAlgorithm.Family.RSA.contains(method)) {
+            var key = (RSAPublicKey) publicKey;
+            return new Signatures(
+                    privateKey == null ? null : new RSASSASigner(privateKey, Set.of(AllowWeakRSAKey.getInstance())),
+                    method.getName().startsWith("PS") ? new PssVerifier(key) : new RSASSAVerifier(key));
+        }
+        if (JWSAlgorithm.Family.EC.contains(method)) {
+            var verifier = new ECDSAVerifier((ECPublicKey) publicKey);
+            if (!verifier.supportedJWSAlgorithms().contains(method)) {
+                throw new JOSEException("the key is on another curve");
+            }
+            return new Signatures(privateKey == null ? null : new ECDSASigner((ECPrivateKey) privateKey), verifier);
+        }
+        var edwards = new Ed25519Signatures((EdECPublicKey) publicKey, privateKey);
+        return new Signatures(privateKey == null ? null : edwards, edwards);
     }
 
     private static String required(Map<String, String> options, String name) throws IOException {
@@ -118,9 +161,12 @@ public final class TokenOptions {
         try {
             issued = tokens.issue("root", 1);
         } catch (IllegalStateException unfit) {
-            throw new IOException(INVALID + ": --auth-token: the keys do not match the sign-method", unfit);
+            throw new IOException(
+                    INVALID + ": --auth-token: the private key cannot sign with the sign-method (" + unfit.getCause()
+                            + ")",
+                    unfit);
         }
-        if (tokens.read(issued.signed()) == null) {
+        if (issued != null && tokens.read(issued.signed()) == null) {
             throw invalid("the public key does not match the private key");
         }
     }

@@ -1,5 +1,6 @@
 package dev.cetera.token;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.auth.TokenListener;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,11 @@ public interface TokenProvider extends TokenListener {
     /// @param revision of the rights under which the password was found to be right
     @Nullable
     NewToken issue(String user, long revision);
+
+    /// The error for a login with the right password when [#issue] returns null.
+    default Refusal refusal() {
+        return Refusal.AUTH_FAILED;
+    }
 
     /// Ends what has not been used for too long. Called about twice a second.
     void sweep();

@@ -15,6 +15,7 @@ import java.security.PrivateKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +46,7 @@ class JwtTokenProviderTest {
 
     @Test
     void whatWasIssuedIsRead() {
-        var newToken = tokens.issue("alice", 7);
+        var newToken = Objects.requireNonNull(tokens.issue("alice", 7));
         assertThat(newToken.logged()).isEmpty();
         assertThat(tokens.read(newToken.signed())).isEqualTo(new Claim("alice", 7));
         assertThat(tokens.knownFrom(newToken.signed())).isZero();
@@ -53,8 +54,8 @@ class JwtTokenProviderTest {
 
     @Test
     void aTokenEndsWhenItSaysSo() {
-        var limited = tokens.issue("alice", 7).signed();
-        var unlimited = tokens(0).issue("alice", 7).signed();
+        var limited = Objects.requireNonNull(tokens.issue("alice", 7)).signed();
+        var unlimited = Objects.requireNonNull(tokens(0).issue("alice", 7)).signed();
         now = now.plusSeconds(299);
         assertThat(tokens.read(limited)).isNotNull();
         now = now.plusSeconds(2);
@@ -65,7 +66,7 @@ class JwtTokenProviderTest {
     @Test
     void aTokenLivesAtLeastAsLongAsItWasGivenFor() {
         now = now.plusMillis(999);
-        var second = tokens(1).issue("alice", 7).signed();
+        var second = Objects.requireNonNull(tokens(1).issue("alice", 7)).signed();
         now = now.plusMillis(1_000);
         assertThat(tokens.read(second)).isNotNull();
         now = now.plusMillis(1);
@@ -128,7 +129,7 @@ class JwtTokenProviderTest {
 
     @Test
     void damagedTokensAreRefusedAndNothingElseHappens() {
-        var good = tokens.issue("alice", 7).signed();
+        var good = Objects.requireNonNull(tokens.issue("alice", 7)).signed();
         var random = new Random(3);
         for (int i = 0; i < 2_000; i++) {
             var chars = good.toCharArray();

@@ -75,7 +75,7 @@ class TokenOptionsTest {
             delimiter = '|',
             value = {
                 "jwt | no sign-method is given",
-                "jwt,sign-method=RS256 | no pub-key is given",
+                "jwt,sign-method=RS256 | neither pub-key nor priv-key is given",
                 "jwt,sign-method=RS256,sign-method=RS256 | option sign-method is given twice",
                 "jwt,sign-method | an option is not of the form name=value",
                 "jwt,a=b=c | an option is not of the form name=value",
@@ -96,7 +96,9 @@ class TokenOptionsTest {
             jwt("rsa-public.pem", "rsa.pem", ",sign-method=ES256"),
             jwt("ec-public.pem", "ec.pem", ",sign-method=RS256"),
             jwt("ec-public.pem", "ec.pem", ",sign-method=ES512"),
-            jwt("rsa-public.pem", "rsa.pem", ",sign-method=HS256"),
+            jwt("rsa-public.pem", "rsa.pem", ",sign-method=EdDSA"),
+            "jwt,sign-method=HS256,pub-key=" + file("secret.txt"),
+            "jwt,sign-method=ES512,pub-key=" + file("ec-public.pem"),
             jwt("rsa-public.pem", "rsa.pem", ",sign-method=none"),
             jwt("rsa-public.pem", "rsa.pem", ",sign-method=RS256,ttl=soon"),
             jwt("rsa.pem", "rsa-public.pem", ",sign-method=RS256"),
@@ -104,5 +106,43 @@ class TokenOptionsTest {
         }) {
             assertThatThrownBy(() -> tokens(flag)).as(flag).isInstanceOf(IOException.class);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RS256, rsa.pem, rsa-public.pem",
+        "PS512, rsa-pkcs1.pem, rsa-public.pem",
+        "ES256, ec.pem, ec-public.pem",
+        "ES256, ec-sec1.pem, ec-public.pem",
+        "EdDSA, ed25519.pem, ed25519-public.pem"
+    })
+    void aPrivateKeyAloneSignsAndAPublicKeyAloneVerifies(String method, String privateKey, String publicKey)
+            throws Exception {
+        var signing = tokens("jwt,priv-key=" + file(privateKey) + ",sign-method=" + method + ",ttl=10m");
+        var verifying = tokens("jwt,pub-key=" + file(publicKey) + ",sign-method=" + method);
+        var token = Objects.requireNonNull(signing.issue("u", 1)).signed();
+        assertThat(signing.read(token)).isEqualTo(new Claim("u", 1));
+        assertThat(verifying.read(token)).isEqualTo(new Claim("u", 1));
+        assertThat(verifying.issue("u", 1)).isNull();
+        assertThat(verifying.refusal().text()).isEqualTo("auth: token signing attempted with verify-only key");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RS256, rsa-1024.pem", "PS256, rsa-1024.pem", "HS384, secret.txt", "HS512, secret.txt"})
+    void shortKeysAreAcceptedAsByEtcd(String method, String key) throws Exception {
+        var tokens = tokens("jwt,priv-key=" + file(key) + ",sign-method=" + method);
+        assertThat(tokens.read(Objects.requireNonNull(tokens.issue("u", 1)).signed()))
+                .isEqualTo(new Claim("u", 1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, HS256, secret.txt", "1, EdDSA, ed25519.pem"})
+    void hmacAndEdDsaTokensOfOtherProgramsAreVerified(int line, String method, String key) throws Exception {
+        var token = Files.readAllLines(Path.of(file("signed-by-openssl.txt"))).get(line);
+        var tokens = tokens("jwt,priv-key=" + file(key) + ",sign-method=" + method);
+        assertThat(tokens.read(token)).isEqualTo(new Claim("root", 4));
+        var otherClaims = Objects.requireNonNull(tokens.issue("u", 1)).signed().split("\\.", -1)[1];
+        assertThat(tokens.read(token.replaceFirst("\\..*\\.", "." + otherClaims + ".")))
+                .isNull();
     }
 }

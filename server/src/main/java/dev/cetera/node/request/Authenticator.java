@@ -107,7 +107,7 @@ final class Authenticator {
             } else {
                 var newToken = tokenProvider.issue(request.getName(), under.revision());
                 if (newToken == null) {
-                    callback.refused(Refusal.AUTH_FAILED);
+                    callback.refused(tokenProvider.refusal());
                 } else {
                     propose(request, under, newToken, tries, callback);
                 }

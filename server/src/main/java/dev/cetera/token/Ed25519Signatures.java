@@ -1,0 +1,54 @@
+package dev.cetera.token;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.crypto.impl.BaseJWSProvider;
+import com.nimbusds.jose.util.Base64URL;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.interfaces.EdECPublicKey;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Signs and verifies EdDSA with the JDK's Ed25519. Nimbus needs another library for it. Thread-safe.
+final class Ed25519Signatures extends BaseJWSProvider implements JWSSigner, JWSVerifier {
+    private static final String ALGORITHM = "Ed25519";
+
+    private final EdECPublicKey publicKey;
+    private final @Nullable PrivateKey privateKey;
+
+    /// @param privateKey null to verify only
+    Ed25519Signatures(EdECPublicKey publicKey, @Nullable PrivateKey privateKey) {
+        super(Set.of(JWSAlgorithm.EdDSA));
+        this.publicKey = publicKey;
+        this.privateKey = privateKey;
+    }
+
+    @Override
+    public Base64URL sign(JWSHeader header, byte[] signed) throws JOSEException {
+        try {
+            var signer = Signature.getInstance(ALGORITHM);
+            signer.initSign(privateKey);
+            signer.update(signed);
+            return Base64URL.encode(signer.sign());
+        } catch (GeneralSecurityException unfit) {
+            throw new JOSEException(unfit.getMessage(), unfit);
+        }
+    }
+
+    @Override
+    public boolean verify(JWSHeader header, byte[] signed, Base64URL signature) throws JOSEException {
+        try {
+            var verifier = Signature.getInstance(ALGORITHM);
+            verifier.initVerify(publicKey);
+            verifier.update(signed);
+            return header.getCriticalParams() == null && verifier.verify(signature.decode());
+        } catch (GeneralSecurityException unfit) {
+            throw new JOSEException(unfit.getMessage(), unfit);
+        }
+    }
+}
