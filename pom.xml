@@ -41,6 +41,10 @@
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code runs on its own protobuf release and on later ones, so api and client use the oldest line that
+         applications may have (docs/java-client.md). The other modules run on ${protobuf.version}. -->
+    <protobuf.generator.version>3.25.0</protobuf.generator.version>
+    <protobuf.client.version>3.25.9</protobuf.client.version>
     <gson.version>2.15.0</gson.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <jose.version>10.10</jose.version>

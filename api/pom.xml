@@ -18,6 +18,8 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
+      <!-- Compiled against 4.x, the generated classes would link to supertypes that 3.25 lacks. -->
+      <version>${protobuf.client.version}</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -44,12 +46,12 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protocVersion>${protobuf.generator.version}</protocVersion>
           <binaryMavenPlugins>
             <binaryMavenPlugin>
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
-              <!-- The newest of the executables that is published; its code runs on later libraries. -->
+              <!-- Only its BlockingV2Stub classes need a recent grpc-stub, and they are loaded on first use. -->
               <version>${grpc.generator.version}</version>
               <options>@generated=omit</options>
             </binaryMavenPlugin>

@@ -153,10 +153,11 @@ public final class Client implements AutoCloseable {
 
     /// Replaces the endpoints. An endpoint that remains in the list keeps its connection.
     public void endpoints(List<String> endpoints) {
-        if (endpoints.isEmpty()) {
+        var all = EndpointAddress.split(endpoints);
+        if (all.isEmpty()) {
             throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
         }
-        transport.endpoints(endpoints);
+        transport.endpoints(all);
     }
 
     /// Replaces the endpoints with the client URLs that the members advertise. Skips URLs that are not valid endpoints,
@@ -235,7 +236,7 @@ public final class Client implements AutoCloseable {
                 future.get(limit.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (TimeoutException e) {
-            throw new DeadlineException(EtcdException.Fate.NOT_APPLIED);
+            throw EtcdException.from(transport.expired(null, false));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
@@ -264,7 +265,8 @@ public final class Client implements AutoCloseable {
                             .flatMap(Optional::stream)
                             .toList();
                     if (known.isEmpty() || known.stream().anyMatch(status -> isOld(status.version()))) {
-                        throw new ClientException(ClientException.Reason.OLD_CLUSTER);
+                        throw new ClientException(ClientException.Reason.OLD_CLUSTER)
+                                .explainedBy(transport.expired(null, false));
                     }
                 });
     }

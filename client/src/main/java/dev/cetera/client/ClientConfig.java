@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import dev.cetera.client.transport.EndpointAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,8 @@ import java.util.function.Supplier;
 
 /// The configuration of a [Client]. Create it with [Client#builder], which supplies the defaults.
 ///
-/// @param endpoints each as `host:port`, optionally prefixed with `http://`, `https://`, `unix://` or `unixs://`
+/// @param endpoints each as `host:port`, optionally prefixed with `http://`, `https://`, `unix://` or `unixs://`.
+///     An element may hold several endpoints, separated by commas
 /// @param login the credentials; empty for unauthenticated requests
 /// @param tls the TLS settings for all endpoints in their scope. If empty, endpoints with a TLS scheme use TLS with the
 ///     JVM's trusted CAs, and all endpoints do if the first one has a TLS scheme; the rest use plaintext
@@ -105,7 +107,7 @@ public record ClientConfig(
     }
 
     public ClientConfig {
-        endpoints = List.copyOf(endpoints);
+        endpoints = EndpointAddress.split(endpoints);
         if (endpoints.isEmpty()) {
             throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
         }

@@ -1,6 +1,9 @@
 package dev.cetera.client;
 
-/// The caller's deadline expired. The message is "context deadline exceeded".
+import dev.cetera.client.EtcdException.Fate;
+
+/// The caller's deadline expired. The message is "context deadline exceeded". If no endpoint was connected at that
+/// time, the cause is a [ConnectionException] that names each endpoint and why it could not be reached.
 public final class DeadlineException extends EtcdException {
     private static final long serialVersionUID = 1;
 

@@ -2,6 +2,8 @@ package dev.cetera.client;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.client.transport.CallFailure;
+import dev.cetera.client.transport.UnreachableException;
+import java.util.stream.Stream;
 
 /// The base class of the client's failures. The message is etcd's own text, with nothing added; [#code] is the gRPC
 /// status code.
@@ -74,12 +76,23 @@ public abstract sealed class EtcdException extends RuntimeException
         var code = Code.of(failure.status().getCode().value());
         var fate = failure.sent() ? Fate.UNKNOWN : Fate.NOT_APPLIED;
         return switch (failure.origin()) {
-            case DEADLINE -> new DeadlineException(fate);
+            case DEADLINE -> new DeadlineException(fate).explainedBy(failure);
             case CANCELED -> new CanceledException(fate);
             case CLOSED -> new ClosedException(fate);
             case LIMIT -> new LimitException(failure.text(), fate);
             case REMOTE -> remote(code, failure, fate);
         };
+    }
+
+    /// Sets the cause to a [ConnectionException] if `failure` says why the endpoints are unreachable.
+    EtcdException explainedBy(CallFailure failure) {
+        if (failure.status().getCause() instanceof UnreachableException unreachable) {
+            var cause = new ConnectionException(String.valueOf(unreachable.getMessage()), fate);
+            cause.initCause(unreachable.getCause());
+            Stream.of(unreachable.getSuppressed()).forEach(cause::addSuppressed);
+            initCause(cause);
+        }
+        return this;
     }
 
     private static EtcdException remote(Code code, CallFailure failure, Fate fate) {

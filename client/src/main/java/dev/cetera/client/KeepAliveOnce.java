@@ -53,7 +53,8 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
         if (timeout != null) {
             var rest = timeout.minusNanos(System.nanoTime() - beganNanos);
             if (rest.isNegative() || rest.isZero()) {
-                fail(new DeadlineException(EtcdException.Fate.UNKNOWN));
+                fail(EtcdException.from(
+                        calls.transport().expired(calls.settings().endpoint(), true)));
                 return;
             }
             left = calls.within(rest);

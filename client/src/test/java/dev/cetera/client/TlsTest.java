@@ -2,12 +2,17 @@ package dev.cetera.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,6 +21,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -69,6 +78,80 @@ class TlsTest {
         var member = member("encipherment", TlsServerCredentials.ClientAuth.NONE);
         var client = connect(member, Tls.trusting(file("encipherment-ca")));
         assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+    }
+
+    @Test
+    void anExpiredDeadlineNamesEachEndpointAndWhyItIsUnreachable() throws IOException {
+        var untrusted =
+                member("encipherment", TlsServerCredentials.ClientAuth.NONE).endpoint();
+        var misnamed = member("elsewhere", TlsServerCredentials.ClientAuth.NONE).endpoint();
+        var demanding = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
+        var cleartext = "http://127.0.0.1:" + demanding.port();
+        var withoutTls =
+                "https://127.0.0.1:" + evidence.closing(new FakeMember(2)).port();
+        var bound = evidence.closing(new Socket());
+        bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        var closed = "127.0.0.1:" + bound.getLocalPort();
+        var client = evidence.closing(Client.builder()
+                .endpoints(untrusted, misnamed, demanding.endpoint(), cleartext, withoutTls, closed)
+                .tls(Tls.trusting(file("ca")).exceptForHttp())
+                .connect());
+        var limit = Duration.ofMillis(50);
+
+        awaitCause(
+                () -> client.kv().within(limit).put("a", "1"),
+                untrusted + ": the server certificate is signed by an unknown authority",
+                misnamed + ": the server certificate was rejected: No subject alternative",
+                demanding.endpoint() + ": the server [^;]*it may require a client certificate",
+                cleartext + ": the server is not a member, or it requires TLS",
+                withoutTls + ": no TLS response",
+                closed + ": connection refused");
+        awaitCause(() -> client.lease().within(limit).keepAliveOnce(1), closed + ": connection refused");
+        awaitCause(
+                () -> client.maintenance().within(limit).status(closed), "^" + closed + ": connection refused[^;]*$");
+        awaitCause(
+                () -> Client.builder()
+                        .endpoints(closed)
+                        .dialTimeout(Duration.ofMillis(300))
+                        .waitUntilConnected()
+                        .connect(),
+                closed + ": connection refused");
+    }
+
+    /// Repeats the call until every connection attempt has had the time to fail.
+    private static void awaitCause(ThrowingCallable call, String... patterns) {
+        var last = new AtomicReference<>("");
+        try {
+            Await.await("the reasons", SOON, () -> {
+                var thrown = catchThrowable(call);
+                assertThat(thrown).isInstanceOf(DeadlineException.class).hasMessage("context deadline exceeded");
+                last.set(assertThat(thrown)
+                        .cause()
+                        .isInstanceOf(ConnectionException.class)
+                        .actual()
+                        .getMessage());
+                return Stream.of(patterns)
+                        .allMatch(each ->
+                                Pattern.compile(each).matcher(last.get()).find());
+            });
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("last cause: " + last.get(), e);
+        }
+    }
+
+    @Test
+    void oneStringMayListSeveralEndpoints() throws IOException {
+        var first = member("server", TlsServerCredentials.ClientAuth.NONE).endpoint();
+        var second = member("server", TlsServerCredentials.ClientAuth.NONE).endpoint();
+        var client = evidence.closing(Client.builder()
+                .endpoints(first + ", " + second + ",")
+                .tls(Tls.trusting(file("ca")))
+                .connect());
+
+        assertThat(client.endpoints()).containsExactly(first, second);
+        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        client.endpoints(List.of(second + "," + first));
+        assertThat(client.endpoints()).containsExactly(second, first);
     }
 
     @Test

@@ -8,7 +8,6 @@ import dev.cetera.client.KeyView;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
-import io.grpc.StatusOr;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,9 +156,7 @@ final class ServiceNameResolver extends NameResolver {
             var found = from == null ? null : addresses(from);
             var told = listening();
             if (found != null && told != null) {
-                told.onResult(ResolutionResult.newBuilder()
-                        .setAddressesOrError(StatusOr.fromValue(found))
-                        .build());
+                told.onResult(result(found));
             }
         } finally {
             telling.unlock();
@@ -206,5 +203,10 @@ final class ServiceNameResolver extends NameResolver {
         } finally {
             lock.unlock();
         }
+    }
+
+    @SuppressWarnings("deprecation") // the replacement is missing from the oldest supported grpc-java
+    private static ResolutionResult result(List<EquivalentAddressGroup> addresses) {
+        return ResolutionResult.newBuilder().setAddresses(addresses).build();
     }
 }

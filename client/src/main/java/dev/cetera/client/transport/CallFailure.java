@@ -2,6 +2,7 @@ package dev.cetera.client.transport;
 
 import io.grpc.Status;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /// Why a call ended without its answer.
 ///
@@ -40,9 +41,13 @@ public record CallFailure(Status status, Origin origin, boolean sent, boolean in
         return new CallFailure(status, origin, sent, true);
     }
 
-    static CallFailure deadline(boolean sent) {
+    static CallFailure deadline(boolean sent, @Nullable UnreachableException cause) {
         return new CallFailure(
-                Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"), Origin.DEADLINE, sent);
+                Status.DEADLINE_EXCEEDED
+                        .withDescription("context deadline exceeded")
+                        .withCause(cause),
+                Origin.DEADLINE,
+                sent);
     }
 
     static CallFailure canceled(boolean sent) {

@@ -5,13 +5,12 @@ import io.grpc.NameResolver;
 import io.grpc.netty.shaded.io.grpc.netty.NegotiationType;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -24,6 +23,8 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -50,15 +51,25 @@ final class ChannelFactory {
     private final TransportConfig transportConfig;
     private final @Nullable SslContext ssl;
     private final EventLoopGroup loops;
+    /// The channels that may still use the event loops.
+    private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
 
     ChannelFactory(TransportConfig transportConfig) {
         this.transportConfig = transportConfig;
         this.ssl = transportConfig.security() == null ? null : sslContext(transportConfig.security());
         // Last, as nobody would close them if anything failed after it.
-        this.loops = new MultiThreadIoEventLoopGroup(
-                Math.min(MOST_LOOPS, Runtime.getRuntime().availableProcessors()),
-                new DefaultThreadFactory("cetera-client", true),
-                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        this.loops = eventLoops();
+    }
+
+    @SuppressWarnings("deprecation") // the replacements need Netty 4.2, and older grpc-java releases shade 4.1
+    private static EventLoopGroup eventLoops() {
+        int count = Math.min(MOST_LOOPS, Runtime.getRuntime().availableProcessors());
+        var threads = new DefaultThreadFactory("cetera-client", true);
+        // A conditional expression would put the common supertype, which Netty 4.1 lacks, into the class file.
+        if (Epoll.isAvailable()) {
+            return new EpollEventLoopGroup(count, threads);
+        }
+        return new NioEventLoopGroup(count, threads);
     }
 
     ManagedChannel connect(EndpointAddress endpointAddress) {
@@ -88,7 +99,7 @@ final class ChannelFactory {
         if (transportConfig.serverName() != null) {
             builder.overrideAuthority(transportConfig.serverName());
         }
-        return builder.eventLoopGroup(loops)
+        var channel = builder.eventLoopGroup(loops)
                 .executor(transportConfig.executor())
                 .maxInboundMessageSize(transportConfig.maxReceiveBytes())
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
@@ -97,6 +108,9 @@ final class ChannelFactory {
                 .disableServiceConfigLookUp()
                 .userAgent("cetera-client")
                 .build();
+        channels.removeIf(ManagedChannel::isTerminated);
+        channels.add(channel);
+        return channel;
     }
 
     /// gRPC doesn't look for hosts whose names are none by the rules for URIs, such as those with an underscore
@@ -123,23 +137,45 @@ final class ChannelFactory {
     /// Returns when the threads have ended, unless one of them calls it. They have closed the connections by
     /// then.
     void close() {
-        var end = loops.shutdownGracefully(0, LONGEST_END_SECONDS, TimeUnit.SECONDS);
+        boolean onLoop = false;
         for (EventExecutor loop : loops) {
-            if (loop.inEventLoop()) {
-                return;
-            }
+            onLoop |= loop.inEventLoop();
         }
-        end.awaitUninterruptibly(LONGEST_END_SECONDS, TimeUnit.SECONDS);
+        if (!onLoop) {
+            awaitChannels();
+        }
+        var end = loops.shutdownGracefully(0, LONGEST_END_SECONDS, TimeUnit.SECONDS);
+        if (!onLoop) {
+            end.awaitUninterruptibly(LONGEST_END_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    /// A channel shuts down asynchronously. If it is reconnecting when its event loop stops, gRPC logs a panic.
+    private void awaitChannels() {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONGEST_END_SECONDS);
+        try {
+            for (var channel : channels) {
+                var unused = channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Whether connections to the endpoint use TLS.
+    boolean encrypts(EndpointAddress endpointAddress) {
+        if (transportConfig.scope() == TransportConfig.Scope.ALL_BUT_HTTP && endpointAddress.cleartext()) {
+            return false;
+        }
+        return ssl != null || endpointAddress.secure();
     }
 
     /// Null for cleartext, which an endpoint whose scheme asks for TLS never gets.
     private @Nullable SslContext security(EndpointAddress endpointAddress) {
-        if (transportConfig.scope() == TransportConfig.Scope.ALL_BUT_HTTP && endpointAddress.cleartext()) {
+        if (!encrypts(endpointAddress)) {
             return null;
         }
-        return ssl == null && endpointAddress.secure()
-                ? sslContext(TlsContexts.context(null, null, null, TlsContexts.Checks.ALL))
-                : ssl;
+        return ssl != null ? ssl : sslContext(TlsContexts.context(null, null, null, TlsContexts.Checks.ALL));
     }
 
     private static SslContext sslContext(SSLContext context) {

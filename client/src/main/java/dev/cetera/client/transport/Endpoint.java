@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,9 @@ final class Endpoint {
     /// Whether a [#retry] is to come.
     @GuardedBy("lock")
     private boolean retrying;
+
+    /// Why the latest connection attempt failed; null if none has failed since the last connection.
+    private volatile @Nullable Status connectFailure;
 
     private volatile boolean ready;
     /// How many connections were given up by this side.
@@ -135,6 +139,11 @@ final class Endpoint {
 
     boolean ready() {
         return ready;
+    }
+
+    @Nullable
+    Status connectFailure() {
+        return connectFailure;
     }
 
     <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions callOptions) {
@@ -229,6 +238,7 @@ final class Endpoint {
     @SuppressWarnings("ReferenceEquality") // this very channel, not one like it
     private void follow(ManagedChannel current) {
         boolean becameReady;
+        boolean failed;
         lock.lock();
         try {
             if (closed || retired || current != channel) {
@@ -237,9 +247,11 @@ final class Endpoint {
             var state = current.getState(true);
             becameReady = state == ConnectivityState.READY && !ready;
             ready = state == ConnectivityState.READY;
+            failed = state == ConnectivityState.TRANSIENT_FAILURE;
             if (ready) {
                 retryMillis = FIRST_RETRY_MILLIS;
-            } else if (state == ConnectivityState.TRANSIENT_FAILURE && !retrying) {
+                connectFailure = null;
+            } else if (failed && !retrying) {
                 retrying = true;
                 retryLater();
             }
@@ -249,7 +261,21 @@ final class Endpoint {
         }
         if (becameReady) {
             whenReady.run();
+        } else if (failed) {
+            recordFailure(current);
         }
+    }
+
+    /// gRPC reveals why a channel is down only by failing a call, which it does locally and at once.
+    private void recordFailure(ManagedChannel down) {
+        if (down.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+            return;
+        }
+        checkHealth(down, status -> {
+            if (!ready && status.getCode() != Status.Code.DEADLINE_EXCEEDED && !isClosed()) {
+                connectFailure = status;
+            }
+        });
     }
 
     @GuardedBy("lock")
@@ -274,6 +300,7 @@ final class Endpoint {
             lock.unlock();
         }
         if (lost != null) {
+            recordFailure(lost);
             lost.resetConnectBackoff();
         }
     }
@@ -301,7 +328,21 @@ final class Endpoint {
             return;
         }
         var probed = current();
-        var call = probed.newCall(
+        long heardBefore = heardNanos;
+        checkHealth(probed, status -> {
+            if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && heardNanos == heardBefore) {
+                restart(probed);
+            } else {
+                heard();
+            }
+            if (!isClosed()) {
+                scheduleProbe(interval);
+            }
+        });
+    }
+
+    private void checkHealth(ManagedChannel over, Consumer<Status> onClose) {
+        var call = over.newCall(
                 HEALTH,
                 CallOptions.DEFAULT.withDeadlineAfter(
                         transportConfig.probeTimeout().toNanos(), TimeUnit.NANOSECONDS));
@@ -309,20 +350,7 @@ final class Endpoint {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && heardNanos == heardBefore()) {
-                            restart(probed);
-                        } else {
-                            heard();
-                        }
-                        if (!isClosed()) {
-                            scheduleProbe(interval);
-                        }
-                    }
-
-                    private final long before = heardNanos;
-
-                    private long heardBefore() {
-                        return before;
+                        onClose.accept(status);
                     }
                 },
                 new Metadata());

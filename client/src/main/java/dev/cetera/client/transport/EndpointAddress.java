@@ -1,6 +1,9 @@
 package dev.cetera.client.transport;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /// The parsed address of an endpoint. Immutable.
 ///
@@ -10,6 +13,26 @@ import java.util.Locale;
 /// @param port the TCP port, or -1 for a Unix socket
 public record EndpointAddress(String text, boolean secure, String host, int port) {
     private static final int DEFAULT_PORT = 2379;
+
+    /// Splits the elements that are comma-separated lists, and drops blanks around the commas and empty parts. A comma
+    /// in the path of a Unix socket stays, unless a scheme follows it.
+    public static List<String> split(List<String> texts) {
+        var all = new ArrayList<String>();
+        for (var text : texts) {
+            if (text.indexOf(',') < 0) {
+                all.add(text);
+                continue;
+            }
+            for (var group : text.split(",(?=\\s*\\w+://)", -1)) {
+                boolean socket = group.strip().toLowerCase(Locale.ROOT).matches("(?s)unixs?://.*");
+                Stream.of(socket ? new String[] {group} : group.split(",", -1))
+                        .map(String::strip)
+                        .filter(each -> !each.isEmpty())
+                        .forEach(all::add);
+            }
+        }
+        return List.copyOf(all);
+    }
 
     /// Understands `host`, `host:port`, `http://`, `https://`, `unix://` and `unixs://`.
     public static EndpointAddress parse(String text) {
@@ -39,6 +62,11 @@ public record EndpointAddress(String text, boolean secure, String host, int port
     private static EndpointAddress hostAndPort(String text, boolean secure, String rest) {
         int slash = rest.indexOf('/');
         var authority = slash < 0 ? rest : rest.substring(0, slash);
+        if (authority.chars().anyMatch(c -> c == ',' || c == ';' || Character.isWhitespace(c))
+                || rest.contains("://")) {
+            throw new IllegalArgumentException("endpoint \"" + text
+                    + "\" must be a single host:port; commas, semicolons and blanks do not belong in one endpoint");
+        }
         var host = authority;
         int port = DEFAULT_PORT;
         int colon = authority.lastIndexOf(':');

@@ -3,11 +3,11 @@ package dev.cetera.client.transport;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
-import io.grpc.StatusOr;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -49,16 +49,21 @@ final class HostNameResolver extends NameResolver {
             var found = Arrays.stream(InetAddress.getAllByName(endpointAddress.host()))
                     .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, endpointAddress.port())))
                     .toList();
-            told.onResult(ResolutionResult.newBuilder()
-                    .setAddressesOrError(StatusOr.fromValue(found))
-                    .build());
+            told.onResult(result(found));
         } catch (UnknownHostException e) {
-            told.onError(Status.UNAVAILABLE.withDescription("no such host: " + endpointAddress.host()));
+            told.onError(Status.UNAVAILABLE
+                    .withDescription("no such host: " + endpointAddress.host())
+                    .withCause(e));
         }
     }
 
     @Override
     public void shutdown() {
         listener = null;
+    }
+
+    @SuppressWarnings("deprecation") // the replacement is missing from the oldest supported grpc-java
+    private static ResolutionResult result(List<EquivalentAddressGroup> addresses) {
+        return ResolutionResult.newBuilder().setAddresses(addresses).build();
     }
 }

@@ -57,7 +57,7 @@ public final class StreamCall<Q, A> {
     void start() {
         var timeout = settings.timeout();
         if (timeout != null) {
-            deadline = transport.schedule(() -> end(CallFailure.deadline(true)), timeout.toNanos());
+            deadline = transport.schedule(() -> end(transport.expired(settings.endpoint(), true)), timeout.toNanos());
         }
         transport.executor().execute(next);
     }

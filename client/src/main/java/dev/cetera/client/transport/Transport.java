@@ -11,6 +11,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -154,6 +155,36 @@ public final class Transport {
                 },
                 balancer::anyReady);
         return result;
+    }
+
+    /// Returns the failure of a call whose deadline has expired. If no endpoint that the call may use is connected,
+    /// the cause of its status is an [UnreachableException].
+    ///
+    /// @param named the only endpoint that the call may use; null for any
+    public CallFailure expired(@Nullable String named, boolean sent) {
+        var usable = balancer.endpoints();
+        if (named != null) {
+            var listed = balancer.named(named);
+            var only = listed != null ? listed : others.get(named);
+            usable = only == null ? List.of() : List.of(only);
+        }
+        if (usable.isEmpty() || usable.stream().anyMatch(Endpoint::ready)) {
+            return CallFailure.deadline(sent, null);
+        }
+        var reasons = new ArrayList<String>();
+        var causes = new ArrayList<Throwable>();
+        for (var endpoint : usable) {
+            var address = endpoint.address();
+            var status = endpoint.connectFailure();
+            var reason = status == null
+                    ? ConnectFailures.NO_RESPONSE
+                    : ConnectFailures.ofClient(connector.encrypts(address)).explain(status);
+            reasons.add(address.text() + ": " + reason);
+            if (status != null && status.getCause() != null) {
+                causes.add(status.getCause());
+            }
+        }
+        return CallFailure.deadline(sent, new UnreachableException(reasons, causes));
     }
 
     /// Logs in, if there is a login: done with the token, or with nothing if the cluster has no users.

@@ -78,7 +78,7 @@ final class UnaryCall<Q, A> {
     void start() {
         var timeout = settings.timeout();
         if (timeout != null) {
-            deadline = transport.schedule(() -> fail(CallFailure.deadline(false)), timeout.toNanos());
+            deadline = transport.schedule(() -> fail(transport.expired(settings.endpoint(), false)), timeout.toNanos());
         }
         attempt();
     }
@@ -194,7 +194,7 @@ final class UnaryCall<Q, A> {
         if (transport.closed()) {
             fail(CallFailure.CLOSED);
         } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && settings.timeout() != null) {
-            fail(CallFailure.deadline(true));
+            fail(transport.expired(settings.endpoint(), true));
         } else if (transport.needsToken(method) && AuthTokenCache.isStale(failure.text()) && logins < MAX_LOGINS) {
             logins++;
             refusedToken = usedToken;

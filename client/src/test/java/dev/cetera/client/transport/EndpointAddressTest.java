@@ -3,6 +3,7 @@ package dev.cetera.client.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Endpoints as users write them.
@@ -32,6 +33,19 @@ class EndpointAddressTest {
     void nonsenseIsNamed() {
         for (var text : new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", ""}) {
             assertThatThrownBy(() -> EndpointAddress.parse(text)).hasMessageContaining("\"" + text + "\"");
+        }
+    }
+
+    @Test
+    void listsAreSplitExceptInsideASocketPath() {
+        assertThat(EndpointAddress.split(List.of("a:1,[::1]:2, http://c", "unix:///x,y,unix:///z", "d")))
+                .containsExactly("a:1", "[::1]:2", "http://c", "unix:///x,y", "unix:///z", "d");
+    }
+
+    @Test
+    void aListIsRefusedAsOneEndpoint() {
+        for (var list : List.of("a:1,b:2", "http://a:1/,http://b:2", "a:1 b:2", "a:1;b:2")) {
+            assertThatThrownBy(() -> EndpointAddress.parse(list)).hasMessageContaining("do not belong in one endpoint");
         }
     }
 }

@@ -1,17 +1,22 @@
 package dev.cetera.client.transport;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.cetera.testkit.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// How a connection is kept up.
@@ -25,6 +30,11 @@ class EndpointTest {
         try {
             endpoint.start();
             Await.await("a fourth try", Duration.ofSeconds(30), () -> channel.tries.get() >= 4);
+            assertThat(endpoint.connectFailure())
+                    .as("the latest failure")
+                    .isNotNull()
+                    .asString()
+                    .doesNotContain("try 0");
         } finally {
             endpoint.close();
             timer.shutdownNow();
@@ -67,7 +77,24 @@ class EndpointTest {
 
         @Override
         public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
-            throw new AssertionError(method);
+            return new ClientCall<>() {
+                @Override
+                public void start(Listener<A> listener, Metadata headers) {
+                    listener.onClose(Status.UNAVAILABLE.withDescription("try " + tries.get()), new Metadata());
+                }
+
+                @Override
+                public void request(int count) {}
+
+                @Override
+                public void cancel(@Nullable String message, @Nullable Throwable cause) {}
+
+                @Override
+                public void halfClose() {}
+
+                @Override
+                public void sendMessage(Q message) {}
+            };
         }
 
         @Override

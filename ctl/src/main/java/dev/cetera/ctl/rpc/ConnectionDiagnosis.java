@@ -1,5 +1,6 @@
 package dev.cetera.ctl.rpc;
 
+import dev.cetera.client.transport.ConnectFailures;
 import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.TlsContexts;
 import java.io.EOFException;
@@ -31,7 +32,6 @@ public final class ConnectionDiagnosis {
     private static final byte[] GREETING =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
-    private static final String WITHOUT_TLS = "no TLS response (use http:// if the endpoint does not serve TLS)";
     private static final String SILENT = "accepts connections but does not respond";
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
@@ -83,15 +83,15 @@ public final class ConnectionDiagnosis {
     private Optional<String> trouble() {
         var to = new InetSocketAddress(endpointAddress.host(), endpointAddress.port());
         if (to.isUnresolved()) {
-            return Optional.of("no such host");
+            return Optional.of(ConnectFailures.NO_SUCH_HOST);
         }
         try (var socket = new Socket()) {
             try {
                 socket.connect(to, LIMIT_MILLIS);
             } catch (ConnectException e) {
-                return Optional.of("connection refused (no member is listening)");
+                return Optional.of(ConnectFailures.REFUSED);
             } catch (SocketTimeoutException e) {
-                return Optional.of("no response (check the address and any firewall)");
+                return Optional.of(ConnectFailures.NO_RESPONSE);
             }
             socket.setSoTimeout(LIMIT_MILLIS);
             return encrypted() ? handshake(socket) : greeting(socket);
@@ -117,35 +117,23 @@ public final class ConnectionDiagnosis {
             } catch (SocketTimeoutException e) {
                 return Optional.of(SILENT);
             } catch (SSLException e) {
-                return Optional.of(untrusted(e));
+                return Optional.of(failures().handshake(e));
             } catch (SocketException | EOFException e) {
-                return Optional.of(WITHOUT_TLS);
+                return Optional.of(ConnectFailures.WITHOUT_TLS);
             }
             // Since TLS 1.3 a member tells only now what it thinks of the client's certificate.
             return greeting(secure);
         }
     }
 
-    private String untrusted(SSLException failure) {
-        Throwable reason = failure;
-        while (reason.getCause() != null) {
-            reason = reason.getCause();
-        }
-        var text = String.valueOf(reason.getMessage());
-        if (text.contains("certification path") || text.contains("trust anchor")) {
-            return encryption.authorities() == null
-                    ? "the server certificate is signed by an unknown authority (specify the CA with --cacert)"
-                    : "the server certificate is not signed by a CA in " + encryption.authorities();
-        }
-        if (text.contains("Unsupported or unrecognized SSL message") || reason instanceof EOFException) {
-            return WITHOUT_TLS;
-        }
-        return text.contains("fatal alert") ? refused(text) : "the server certificate was rejected: " + text;
-    }
-
-    private String refused(String alert) {
-        return "the server aborted the TLS handshake: " + alert
-                + (encryption.certificate() == null ? " (it may require a client certificate: --cert and --key)" : "");
+    private ConnectFailures failures() {
+        return new ConnectFailures(
+                encrypted(),
+                encryption.authorities() == null
+                        ? ConnectFailures.unknownAuthority("--cacert")
+                        : "the server certificate is not signed by a CA in " + encryption.authorities(),
+                encryption.certificate() == null ? "--cert and --key" : null,
+                "https://, --cacert");
     }
 
     /// A member says something in HTTP/2 when it is greeted in that way.
@@ -160,16 +148,10 @@ public final class ConnectionDiagnosis {
         } catch (SocketTimeoutException e) {
             return Optional.of(SILENT);
         } catch (SSLException e) {
-            return Optional.of(refused(String.valueOf(e.getMessage())));
+            return Optional.of(failures().aborted(String.valueOf(e.getMessage())));
         } catch (SocketException e) {
             // Cut off: the same as an answer of another kind.
         }
-        return Optional.of(
-                encrypted()
-                        ? "the server closed the connection"
-                                + (encryption.certificate() == null
-                                        ? " (it may require a client certificate: --cert and --key)"
-                                        : "")
-                        : "the server is not a member, or it requires TLS (https://, --cacert)");
+        return Optional.of(failures().closed());
     }
 }

@@ -1,0 +1,119 @@
+package dev.cetera.client.transport;
+
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/// Explains why a connection could not be established, and what may help. The client's exceptions and `ceteractl`'s
+/// diagnosis both use it, each with the names of its own settings. Immutable.
+///
+/// @param encrypted whether the connection uses TLS
+/// @param untrusted the explanation for a server certificate that no trusted CA has signed
+/// @param certificateSetting the setting that supplies a client certificate; null if one is known to be configured
+/// @param tlsSetting the settings that turn on TLS
+public record ConnectFailures(
+        boolean encrypted, String untrusted, @Nullable String certificateSetting, String tlsSetting) {
+    public static final String NO_SUCH_HOST = "no such host";
+    public static final String REFUSED = "connection refused (no member is listening)";
+    public static final String NO_RESPONSE = "no response (check the address and any firewall)";
+    public static final String WITHOUT_TLS = "no TLS response (use http:// if the endpoint does not serve TLS)";
+
+    /// Bounds the walk along a chain of causes, which may be circular.
+    private static final int MAX_CAUSES = 16;
+
+    /// Returns the explanations in terms of the Java client's settings.
+    static ConnectFailures ofClient(boolean encrypted) {
+        return new ConnectFailures(
+                encrypted, unknownAuthority("Tls.trusting"), "Tls.withCertificate", "https://, ClientBuilder.tls");
+    }
+
+    /// Returns the explanation for an untrusted certificate that refers the user to `caSetting`.
+    public static String unknownAuthority(String caSetting) {
+        return "the server certificate is signed by an unknown authority (specify the CA with " + caSetting + ")";
+    }
+
+    /// Explains the status with which gRPC reports a failed connection attempt.
+    String explain(Status status) {
+        var causes = chain(status.getCause());
+        for (var cause : causes) {
+            if (cause instanceof UnknownHostException) {
+                return NO_SUCH_HOST;
+            }
+            if (cause instanceof FileNotFoundException) {
+                return "no such socket file";
+            }
+            if (cause instanceof ConnectTimeoutException) {
+                return NO_RESPONSE;
+            }
+            if (cause instanceof SSLException failure) {
+                return handshake(failure);
+            }
+            // Netty's native transport also reports an unreachable network as a ConnectException.
+            if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
+                var text = String.valueOf(cause.getMessage());
+                return text.toLowerCase(Locale.ROOT).contains("refused") ? REFUSED : text;
+            }
+        }
+        // gRPC marks a close during the handshake with the name of the handler that was waiting.
+        boolean inHandshake = String.valueOf(status.getDescription()).contains("ClientTlsHandler");
+        return encrypted && inHandshake ? WITHOUT_TLS : closed();
+    }
+
+    /// Explains a failed TLS handshake.
+    public String handshake(SSLException failure) {
+        var causes = chain(failure);
+        var reason = causes.get(causes.size() - 1);
+        var text = String.valueOf(reason.getMessage());
+        if (text.contains("certification path") || text.contains("trust anchor")) {
+            return untrusted;
+        }
+        if (text.contains("Unsupported or unrecognized SSL message")
+                || text.contains("not an SSL/TLS record")
+                || reason instanceof EOFException) {
+            return WITHOUT_TLS;
+        }
+        if (text.contains("handshake timed out")) {
+            return NO_RESPONSE;
+        }
+        if (text.contains("fatal alert")) {
+            return aborted(text);
+        }
+        return causes.stream().anyMatch(GeneralSecurityException.class::isInstance)
+                ? "the server certificate was rejected: " + text
+                : "the TLS handshake failed: " + text;
+    }
+
+    /// Explains a TLS alert from the server.
+    public String aborted(String alert) {
+        return "the server aborted the TLS handshake: " + alert + certificateHint();
+    }
+
+    /// Explains a connection that the server closed, or answered in another protocol, instead of starting HTTP/2.
+    public String closed() {
+        return encrypted
+                ? "the server closed the connection" + certificateHint()
+                : "the server is not a member, or it requires TLS (" + tlsSetting + ")";
+    }
+
+    private String certificateHint() {
+        return certificateSetting == null ? "" : " (it may require a client certificate: " + certificateSetting + ")";
+    }
+
+    private static List<Throwable> chain(@Nullable Throwable first) {
+        var all = new ArrayList<Throwable>();
+        for (var each = first; each != null && all.size() < MAX_CAUSES; each = each.getCause()) {
+            all.add(each);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,253 @@
+package dev.cetera.lab.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.client.Client;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.io.File;
+import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// The client works in applications that choose their own grpc-java and protobuf. The property `cetera.libraries`
+/// replaces the tested combinations, as in `1.76.0/4.33.0,1.80.0/3.25.9`.
+@Tag("interop")
+class LibraryVersionsInteropTest {
+    private static final String OLDEST = "1.60.0/3.25.0";
+    private static final Path ROOT = Path.of("..").toAbsolutePath();
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    static List<String> combinations() throws IOException {
+        var pom = Files.readString(ROOT.resolve("pom.xml"));
+        var newest = elements(pom, "grpc.version").getFirst() + "/"
+                + elements(pom, "protobuf.version").getFirst();
+        return List.of(
+                System.getProperty("cetera.libraries", OLDEST + "," + newest).split(",", -1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("combinations")
+    void theClientLinksAndRuns(String combination) throws Exception {
+        var versions = combination.split("/", -1);
+        var libraries = resolve(versions[0], versions[1]);
+        assertThat(libraries.stream().map(jar -> jar.getFileName().toString()))
+                .contains("grpc-netty-shaded-" + versions[0] + ".jar", "protobuf-java-" + versions[1] + ".jar");
+        var own = new LinkedHashSet<Path>();
+        for (var type : List.of(PutRequest.class, Refusal.class, Client.class)) {
+            own.add(location(type));
+        }
+        var classPath = new ArrayList<>(own);
+        classPath.addAll(libraries);
+
+        assertThat(unresolvedReferences(own, classPath)).isEmpty();
+
+        var member = evidence.closing(Member.in(evidence.directory(), "a"));
+        String secure;
+        try (var port = new ServerSocket(0)) {
+            secure = "https://127.0.0.1:" + port.getLocalPort();
+        }
+        member.start(Program.underTest(), "--auto-tls", "--listen-client-urls=" + member.endpoint() + "," + secure);
+        var bound = evidence.closing(new Socket());
+        bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        var closed = "127.0.0.1:" + bound.getLocalPort();
+        classPath.add(location(LibraryVersionsApplication.class));
+        var output = run(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
+                LibraryVersionsApplication.class.getName(),
+                member.endpoint(),
+                secure,
+                closed);
+
+        // Standard error is included, so a warning about the generated code fails too.
+        assertThat(output.lines())
+                .containsExactly(
+                        "watched green",
+                        "over TLS green",
+                        "dev.cetera.client.ConnectionException: " + closed
+                                + ": connection refused (no member is listening)");
+        assertThat(member.logFrom(0)).doesNotContainIgnoringCase("gencode");
+    }
+
+    /// Returns the jars of an application that imports both BOMs. The exclusions are those of the client's POM.
+    private List<Path> resolve(String grpc, String protobuf) throws IOException, InterruptedException {
+        var exclusions = elements(Files.readString(ROOT.resolve("client/pom.xml")), "exclusions");
+        var plugin = Pattern.compile("maven-dependency-plugin</artifactId>\\s*<version>([^<]+)")
+                .matcher(Files.readString(ROOT.resolve("pom.xml")))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
+        var bom = "<type>pom</type><scope>import</scope><version>%s</version>";
+        var pom = Files.writeString(evidence.directory().resolve("pom.xml"), """
+                <project>
+                  <modelVersion>4.0.0</modelVersion>
+                  <groupId>example</groupId><artifactId>application</artifactId><version>1</version>
+                  <dependencyManagement><dependencies>%s</dependencies></dependencyManagement>
+                  <dependencies>%s</dependencies>
+                </project>
+                """.formatted(
+                dependency("io.grpc", "grpc-bom", bom.formatted(grpc))
+                        + dependency("com.google.protobuf", "protobuf-bom", bom.formatted(protobuf)),
+                dependency("com.google.protobuf", "protobuf-java", "")
+                        + dependency(
+                                "io.grpc", "grpc-protobuf", "<exclusions>" + exclusions.getFirst() + "</exclusions>")
+                        + dependency("io.grpc", "grpc-stub", "<exclusions>" + exclusions.getFirst() + "</exclusions>")
+                        + dependency(
+                                "io.grpc",
+                                "grpc-netty-shaded",
+                                "<exclusions>" + exclusions.getLast() + "</exclusions>")));
+        var listing = evidence.directory().resolve("class-path");
+        var _ = run(
+                "mvn",
+                "-B",
+                "-q",
+                "-f",
+                pom.toString(),
+                "org.apache.maven.plugins:maven-dependency-plugin:" + plugin + ":build-classpath",
+                "-Dmdep.outputFile=" + listing);
+        return Stream.of(Files.readString(listing).strip().split(File.pathSeparator, -1))
+                .map(Path::of)
+                .toList();
+    }
+
+    private static String dependency(String group, String artifact, String rest) {
+        return "<dependency><groupId>%s</groupId><artifactId>%s</artifactId>%s</dependency>"
+                .formatted(group, artifact, rest);
+    }
+
+    private static List<String> elements(String xml, String name) {
+        return Pattern.compile("(?s)<" + name + ">(.*?)</" + name + ">")
+                .matcher(xml)
+                .results()
+                .map(each -> each.group(1))
+                .toList();
+    }
+
+    private static Path location(Class<?> type) throws URISyntaxException {
+        return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
+    }
+
+    private String run(String... command) throws IOException, InterruptedException {
+        var output = Files.createTempFile(evidence.directory(), "output-", ".txt");
+        var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+        builder.environment().remove("JAVA_TOOL_OPTIONS");
+        var process = builder.start();
+        try {
+            assertThat(process.waitFor(5, TimeUnit.MINUTES))
+                    .as("%s has ended", command[0])
+                    .isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        var text = Files.readString(output);
+        assertThat(process.exitValue()).as(text).isZero();
+        return text;
+    }
+
+    /// Returns the fields and methods that `api` and `client` refer to and that the class path lacks. This covers the
+    /// code that the application does not run. The `BlockingV2Stub` classes are known to need a recent grpc-stub.
+    private static Set<String> unresolvedReferences(Set<Path> own, List<Path> classPath) throws IOException {
+        var urls = new ArrayList<URL>();
+        for (var entry : classPath) {
+            urls.add(entry.toUri().toURL());
+        }
+        var references = new TreeSet<String>();
+        for (var entry : own) {
+            try (var jar = Files.isDirectory(entry) ? null : FileSystems.newFileSystem(entry);
+                    var files = Files.walk(jar == null ? entry : jar.getPath("/"))) {
+                for (var file :
+                        files.filter(LibraryVersionsInteropTest::isChecked).toList()) {
+                    for (var constant : ClassFile.of().parse(file).constantPool()) {
+                        if (constant instanceof MemberRefEntry member) {
+                            references.add(member.owner().asInternalName() + " " + member.name() + member.type());
+                        }
+                    }
+                }
+            }
+        }
+        assertThat(references)
+                .anyMatch(each -> each.startsWith("io/grpc/"))
+                .anyMatch(each -> each.startsWith("com/google/protobuf/"));
+        var members = new HashMap<String, Set<String>>();
+        try (var loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            var unresolved = new TreeSet<String>();
+            for (var reference : references) {
+                var parts = reference.split(" ", 2);
+                if (parts[0].matches("(dev/cetera|io/grpc|com/google)/.*")
+                        && !members(parts[0], loader, members).contains(parts[1])) {
+                    unresolved.add(reference);
+                }
+            }
+            return unresolved;
+        }
+    }
+
+    private static boolean isChecked(Path file) {
+        var name = file.toString();
+        return name.matches(".*/dev/cetera/(api|client)/.*\\.class") && !name.matches(".*(BlockingV2Stub|Test)[.$].*");
+    }
+
+    /// Returns the declared and inherited members of a class as name and descriptor; none if the class is missing.
+    private static Set<String> members(String name, ClassLoader loader, Map<String, Set<String>> known)
+            throws IOException {
+        var cached = known.get(name);
+        if (cached != null) {
+            return cached;
+        }
+        var all = new HashSet<String>();
+        try (var in = loader.getResourceAsStream(name + ".class")) {
+            if (in != null) {
+                var type = ClassFile.of().parse(in.readAllBytes());
+                type.fields()
+                        .forEach(field ->
+                                all.add(field.fieldName() + field.fieldType().stringValue()));
+                type.methods()
+                        .forEach(method -> all.add(
+                                method.methodName() + method.methodType().stringValue()));
+                for (var parent : Stream.concat(type.superclass().stream(), type.interfaces().stream())
+                        .toList()) {
+                    all.addAll(members(parent.asInternalName(), loader, known));
+                }
+            }
+        }
+        known.put(name, all);
+        return all;
+    }
+}
