@@ -11,6 +11,7 @@ module dev.cetera.api {
     exports dev.cetera.api.authpb;
     exports dev.cetera.api.etcdserverpb;
     exports dev.cetera.api.leasepb;
+    exports dev.cetera.api.membershippb;
     exports dev.cetera.api.mvccpb;
     exports dev.cetera.api.v3electionpb;
     exports dev.cetera.api.v3lockpb;

@@ -99,7 +99,17 @@ public enum Refusal {
     CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
 
     /// A login at a member whose JWT configuration has no private key.
-    VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key");
+    VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
+
+    /// The target of a downgrade is not a version.
+    WRONG_DOWNGRADE_VERSION_FORMAT(Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
+    /// The target of a downgrade is not the minor version below the cluster's.
+    INVALID_DOWNGRADE_TARGET(Code.INVALID_ARGUMENT, "etcdserver: invalid downgrade target version"),
+    DOWNGRADE_IN_PROGRESS(Code.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
+    NO_INFLIGHT_DOWNGRADE(Code.FAILED_PRECONDITION, "etcdserver: no inflight downgrade job"),
+    /// Cetera's own: etcd 3.5 accepts the request, and its members then cannot restart.
+    DOWNGRADE_NEEDS_NEWER_CLUSTER(
+            Code.FAILED_PRECONDITION, "etcdserver: the Downgrade call needs cluster version 3.6 or higher");
 
     private final Code code;
     private final String text;

@@ -26,6 +26,42 @@ public enum Feature {
     /// user name, so a member that checked them would keep keys that the others delete.
     UNCHECKED_LEASE_KEYS(since("3.2.0").and(before("3.3.0"))),
 
+    /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
+    /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
+    MEMBER_BUCKET_REPAIR(since("3.4.0")),
+
+    /// The backend's meta bucket has the keys `term` and `confState`.
+    RAFT_META_KEYS(since("3.5.0")),
+
+    /// The leader lowers the cluster version by one minor version when a member runs that release. This is etcd's
+    /// only way from 3.5 back to 3.4.
+    FOLLOW_OLDER_MEMBER(since("3.5.0").and(before("3.6.0"))),
+
+    /// The backend, and not the v2 store, is the source of truth for members and cluster version.
+    BACKEND_MEMBERSHIP(since("3.6.0")),
+
+    /// Member attributes and the cluster version are proposed as v3 requests. etcd 3.4 crashes at those, and 3.7 at
+    /// their v2 forms.
+    V3_MEMBERSHIP_ENTRIES(since("3.6.0")),
+
+    /// The backend's meta bucket has the key `storageVersion`, which stops etcd 3.4 from starting.
+    STORAGE_VERSION(since("3.6.0")),
+
+    /// A downgrade can be enabled. At 3.5, etcd members cannot restart while one is enabled.
+    DOWNGRADE(since("3.6.0")),
+
+    /// `--max-learners` applies; before, the limit is one.
+    CONFIGURABLE_LEARNER_LIMIT(since("3.6.0")),
+
+    // ---- by the presented release ----
+
+    /// A member catches up with the cluster before it publishes its attributes, so that it knows which form of entry
+    /// all members can read.
+    CATCH_UP_BEFORE_PUBLISHING(since("3.6.0")),
+
+    /// `/version` and Status report the storage version, and Status the quota and the downgrade.
+    STORAGE_STATUS(since("3.6.0")),
+
     // ---- by the release of a peer ----
 
     /// The peer protocol that this program speaks.

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Versions can be ordered only inside this package. Other code uses [Feature] and [VersionPolicy].
 public record Version(int major, int minor, int patch) {
-    /// The etcd release that this program presents.
-    public static final Version CURRENT = new Version(3, 3, 27);
-
     static final Comparator<Version> ORDER = Comparator.comparingInt(Version::major)
             .thenComparingInt(Version::minor)
             .thenComparingInt(Version::patch);

@@ -2,6 +2,7 @@ package dev.cetera.version;
 
 import java.util.Collection;
 import java.util.Collections;
+import org.jspecify.annotations.Nullable;
 
 /// The rules by which members agree on a cluster version.
 public final class VersionPolicy {
@@ -15,6 +16,32 @@ public final class VersionPolicy {
     /// @param releases not empty
     public static Version commonVersion(Collection<Version> releases) {
         return Collections.min(releases, Version.ORDER).withoutPatch();
+    }
+
+    /// The cluster version that the leader should propose.
+    ///
+    /// @param common the [common version][#commonVersion] of all members
+    /// @param downgradeTarget null unless a downgrade is enabled
+    /// @return null if the version should stay
+    public static @Nullable Version next(Version current, Version common, @Nullable Version downgradeTarget) {
+        if (downgradeTarget != null) {
+            boolean ready = Feature.DOWNGRADE.in(current) && common.equals(current);
+            return ready && downgradeTarget.equals(previous(current)) ? downgradeTarget : null;
+        }
+        if (Feature.FOLLOW_OLDER_MEMBER.in(current) && common.equals(previous(current))) {
+            return common;
+        }
+        return current.isBefore(common) ? common : null;
+    }
+
+    /// The only version to which a cluster can be downgraded in one step.
+    public static Version previous(Version cluster) {
+        return new Version(cluster.major(), cluster.minor() - 1, 0);
+    }
+
+    /// The later of two versions; the first may be unknown.
+    public static Version later(@Nullable Version one, Version other) {
+        return one == null || one.isBefore(other) ? other : one;
     }
 
     /// Whether going from one version to another is an upgrade.

@@ -2,7 +2,7 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
-import dev.cetera.version.Version;
+import dev.cetera.version.Releases;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -60,7 +60,7 @@ public final class CommandLine {
     }
 
     private static String version() {
-        return "etcd Version: " + Version.CURRENT.text()
+        return "etcd Version: " + Releases.DEFAULT.text()
                 + "\nGit SHA: Not provided\n" + "Go Version: java"
                 + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n";
     }

@@ -10,6 +10,7 @@ import static dev.cetera.config.FlagSpec.Kind.URLS;
 import static dev.cetera.config.FlagSpec.Support.REFUSED;
 import static dev.cetera.config.FlagSpec.Support.REFUSED_AT_FIRST;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
+import static dev.cetera.config.FlagSpec.Support.SETTING;
 import static dev.cetera.config.FlagSpec.choice;
 import static dev.cetera.config.FlagSpec.flag;
 
@@ -285,6 +286,29 @@ final class ServerFlags {
                         "etcd-cluster",
                         SERVED,
                         "Token that makes the cluster ID unique at bootstrap."),
+                choice(
+                        "initial-cluster-release",
+                        "3.3",
+                        SETTING,
+                        "etcd release of a new cluster. Ignored when the member has data or joins a cluster.",
+                        "3.3",
+                        "3.4",
+                        "3.5",
+                        "3.6",
+                        "3.7",
+                        "latest"),
+                flag(
+                        "max-learners",
+                        INT64,
+                        "1",
+                        SETTING,
+                        "Maximum number of learners, from cluster version 3.6 on. Must be equal on all members."),
+                flag(
+                        "downgrade-check-time",
+                        DURATION,
+                        "5s",
+                        SETTING,
+                        "Interval at which the leader checks whether a downgrade is complete; 0 disables the check."),
                 flag("discovery", STRING, "", REFUSED_AT_FIRST, "Discovery URL used to bootstrap the cluster."),
                 choice(
                         "discovery-fallback",

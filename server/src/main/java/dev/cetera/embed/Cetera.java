@@ -27,6 +27,7 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.concurrency.ConcurrencyServices;
 import dev.cetera.rpc.interceptor.CertificateAuth;
 import dev.cetera.rpc.service.Services;
+import dev.cetera.version.PresentedRelease;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionService;
@@ -60,6 +61,7 @@ public final class Cetera implements AutoCloseable {
     private static final long GRACE_MILLIS = 5000;
 
     private final Config config;
+    private final PresentedRelease release;
     private final Metrics metrics;
     private final EventLoops eventLoops;
     private final List<HttpListener> otherPorts = new ArrayList<>();
@@ -74,6 +76,7 @@ public final class Cetera implements AutoCloseable {
 
     private Cetera(Config config) {
         this.config = config;
+        this.release = new PresentedRelease(DiskMember.estimateRelease(config));
         this.metrics = new Metrics(
                 config.metrics() == MetricsDetail.EXTENSIVE ? Metrics.Detail.WITH_DURATIONS : Metrics.Detail.BASIC);
         this.eventLoops = EventLoops.best();
@@ -135,7 +138,7 @@ public final class Cetera implements AutoCloseable {
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
         describe();
-        var running = factory.start(config, metrics, new NodeFactory.PeerAccess(messages, questions), fatal);
+        var running = factory.start(config, metrics, new NodeFactory.PeerAccess(messages, questions, release), fatal);
         member = running;
         var node = running.node();
         follow(node);
@@ -224,7 +227,8 @@ public final class Cetera implements AutoCloseable {
     private PeerOptions peerOptions() {
         var advertised =
                 config.addresses().advertisePeer().stream().map(Url::toString).toList();
-        return PeerOptions.of(advertised, config.raft().electionMillis() * 1_000_000);
+        return PeerOptions.of(advertised, config.raft().electionMillis() * 1_000_000)
+                .withRelease(release);
     }
 
     /// 0 until the member knows.
@@ -241,6 +245,7 @@ public final class Cetera implements AutoCloseable {
                 addresses,
                 maxMessageBytes,
                 startupPolicy,
+                release,
                 () -> List.of(messages.newHandler()),
                 ConnectionTimeouts.DEFAULT);
         peerPort = port;
@@ -328,6 +333,7 @@ public final class Cetera implements AutoCloseable {
     }
 
     private void follow(Node node) {
+        metrics.server.release(release);
         metrics.server.identify(node.memberId());
         metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);

@@ -4,6 +4,7 @@ import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.TickAdvance;
 import dev.cetera.config.Url;
+import dev.cetera.disk.Disk;
 import dev.cetera.disk.Reclaimer;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
@@ -12,6 +13,7 @@ import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
+import dev.cetera.node.bootstrap.StartRelease;
 import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -23,6 +25,7 @@ import dev.cetera.rpc.watch.WatchLoop;
 import dev.cetera.rpc.watch.WatchService;
 import dev.cetera.token.SimpleTokenProvider;
 import dev.cetera.token.TokenOptions;
+import dev.cetera.version.Version;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ServerServiceDefinition;
@@ -73,6 +76,7 @@ final class DiskMember implements NodeFactory.Running {
         }
         long seed = ThreadLocalRandom.current().nextLong();
         var around = NodeEnvironment.of(TimeSource.system(), peerAccess.link(), peerAccess.peers(), seed, end)
+                .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withMeters(counting)
                 .withRemoved(() -> end.accept(new RemovedException()));
@@ -116,6 +120,11 @@ final class DiskMember implements NodeFactory.Running {
         return watches;
     }
 
+    /// The release that a member with this configuration will most likely present.
+    static Version estimateRelease(Config config) {
+        return new StartRelease(Disk.real(), memberConfig(config)).estimate();
+    }
+
     private static MemberConfig memberConfig(Config config) {
         var raft = config.raft();
         var walDir = config.walDir();
@@ -140,7 +149,8 @@ final class DiskMember implements NodeFactory.Running {
                 switch (config.freeSpace()) {
                     case GIVEN_BACK -> ShrinkPolicy.DEFAULTS;
                     case KEPT -> ShrinkPolicy.NEVER;
-                });
+                },
+                config.settings());
     }
 
     @Override

@@ -13,7 +13,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
-import dev.cetera.version.Version;
+import dev.cetera.version.Releases;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -174,7 +174,7 @@ public final class Main {
 
     private static void greet() {
         int processors = Runtime.getRuntime().availableProcessors();
-        LOG.info("etcd Version: " + Version.CURRENT.text());
+        LOG.info("etcd Version: " + Releases.DEFAULT.text());
         LOG.info("Git SHA: Not provided");
         LOG.info("Go Version: java" + Runtime.version());
         LOG.info("Go OS/Arch: " + CommandLine.platform());

@@ -6,6 +6,7 @@ import dev.cetera.node.Node;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.version.PresentedRelease;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.util.List;
@@ -15,8 +16,8 @@ import java.util.function.Consumer;
 /// Opens or bootstraps a member and starts it. The ports are already bound at that point and hold incoming connections.
 @FunctionalInterface
 interface NodeFactory {
-    /// A member's means of reaching its peers.
-    record PeerAccess(RaftTransport link, PeerClient peers) {}
+    /// A member's means of reaching its peers, and the release that it presents to them.
+    record PeerAccess(RaftTransport link, PeerClient peers, PresentedRelease release) {}
 
     /// A member that has been started.
     interface Running {

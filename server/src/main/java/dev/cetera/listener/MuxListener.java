@@ -15,6 +15,7 @@ import dev.cetera.net.Connections;
 import dev.cetera.net.EventLoops;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.net.SocketFiles;
+import dev.cetera.version.Version;
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 import io.grpc.HandlerRegistry;
@@ -112,7 +113,7 @@ public final class MuxListener implements AutoCloseable {
         private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
 
         /// The routes of the peer port until `later` completes.
-        public HttpRouter router(CompletableFuture<HttpRouter> later) {
+        public HttpRouter router(CompletableFuture<HttpRouter> later, Supplier<Version> release) {
             HttpRouter.Handler others = switch (this) {
                 case REFUSE -> (_, reply) -> reply.accept(NOT_JOINED);
                 case WAIT ->
@@ -120,7 +121,7 @@ public final class MuxListener implements AutoCloseable {
                         var _ = later.thenAccept(router -> router.serve(request, reply));
                     };
             };
-            return new HttpRouter(Map.of("/version", VersionEndpoint.undecided(), "/", others));
+            return new HttpRouter(Map.of("/version", VersionEndpoint.undecided(release), "/", others));
         }
     }
 
@@ -194,12 +195,13 @@ public final class MuxListener implements AutoCloseable {
             List<Address> addresses,
             int maxMessageBytes,
             StartupPolicy startupPolicy,
+            Supplier<Version> release,
             Supplier<List<ChannelHandler>> front,
             ConnectionTimeouts times)
             throws BindFailure {
         var opened = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
-        var first = startupPolicy.router(opened);
+        var first = startupPolicy.router(opened, release);
         var lines = new ListenerContext(
                 new ConnectionGate(CompletableFuture.completedFuture(first)),
                 () -> opened.getNow(first),

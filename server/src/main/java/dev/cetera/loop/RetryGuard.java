@@ -17,7 +17,7 @@ public final class RetryGuard {
         return free && until.compareAndSet(current, nowNanos + lastsNanos);
     }
 
-    void end() {
+    public void end() {
         until.set(NONE);
     }
 }

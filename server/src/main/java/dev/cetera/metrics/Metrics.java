@@ -1,5 +1,6 @@
 package dev.cetera.metrics;
 
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.function.Supplier;
 
@@ -32,6 +33,8 @@ public final class Metrics {
 
     /// The member and its part in the cluster.
     public static final class Server {
+        private volatile Supplier<Version> release = () -> Releases.DEFAULT;
+
         private final Registry registry;
         public final Gauge hasLeader;
         public final Gauge isLeader;
@@ -85,12 +88,11 @@ public final class Metrics {
             clientSentBytes = registry.counter(
                     "etcd_network_client_grpc_sent_bytes_total", "Bytes of messages sent to gRPC clients.");
             authRevision = registry.gauge("etcd_debugging_auth_revision", "Current revision of the auth store.");
-            registry.gauge(
-                            "etcd_server_version",
-                            "The release this member runs, as a label.",
-                            "server_version",
-                            Version.CURRENT.text())
-                    .set(1);
+            registry.info(
+                    "etcd_server_version",
+                    "The release this member runs, as a label.",
+                    "server_version",
+                    () -> release.get().text());
             registry.gauge(
                             "etcd_server_go_version",
                             "The runtime this member runs on, as a label.",
@@ -109,6 +111,10 @@ public final class Metrics {
         public void clusterVersion(Supplier<String> version) {
             registry.info(
                     "etcd_cluster_version", "The version the cluster runs at, as a label.", "cluster_version", version);
+        }
+
+        public void release(Supplier<Version> presented) {
+            release = presented;
         }
     }
 

@@ -10,6 +10,17 @@ public interface Callback<T> {
 
     void refused(Refusal why);
 
+    /// Returns a callback for an operation that its caller repeats anyway.
+    static <T> Callback<T> ignoring() {
+        return new Callback<>() {
+            @Override
+            public void done(T value) {}
+
+            @Override
+            public void refused(Refusal why) {}
+        };
+    }
+
     /// Returns a callback for an intermediate step: it passes a result to `then` and a refusal to `other`.
     static <T> Callback<T> onTheWayTo(Callback<?> other, Consumer<T> then) {
         return new Callback<>() {

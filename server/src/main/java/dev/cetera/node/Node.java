@@ -12,6 +12,8 @@ import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.api.etcdserverpb.HashResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
@@ -40,6 +42,7 @@ import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +118,12 @@ public interface Node extends PeerRequestHandler {
     /// Returns the cluster version, such as `3.3.0`, or `not_decided` until the cluster has agreed on one.
     String clusterVersion();
 
+    /// Returns the etcd release that this member presents.
+    Version release();
+
+    /// Returns whether a downgrade is enabled, as of the last applied entry.
+    boolean isDowngrading();
+
     /// Returns the active alarms in a stable order.
     List<AlarmMember> alarms();
 
@@ -188,4 +197,7 @@ public interface Node extends PeerRequestHandler {
 
     /// Opens a snapshot of the backend. The callback's receiver must close it.
     void snapshot(Callback<SnapshotSource> callback);
+
+    /// Validates, enables or cancels a downgrade of the cluster.
+    void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback);
 }

@@ -19,6 +19,8 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.version.PresentedRelease;
+import dev.cetera.version.Releases;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.util.List;
@@ -63,7 +65,10 @@ final class DiskMemberTest {
         var config = ((Outcome.Run) CommandLine.read(List.of("--data-dir=" + dir), Map.of())).config();
         var metrics = new Metrics(Metrics.Detail.BASIC);
         var member = DiskMember.start(
-                config, metrics, new NodeFactory.PeerAccess(RaftTransport.NONE, PeerClient.NONE), _ -> {});
+                config,
+                metrics,
+                new NodeFactory.PeerAccess(RaftTransport.NONE, PeerClient.NONE, new PresentedRelease(Releases.DEFAULT)),
+                _ -> {});
         try {
             member.ready().get(60, TimeUnit.SECONDS);
             var node = member.node();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config.Web;
 import dev.cetera.listener.MuxListener;
+import dev.cetera.version.Releases;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 final class HttpPipelineTest {
     @Test
     void aRequestThatIsNeverAnsweredHoldsNoBuffer() {
-        var waiting = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>());
+        var waiting = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(
                 HttpPipeline.behindTheCodec(() -> waiting, List.of(), 60_000).toArray(ChannelHandler[]::new));
         var body = Unpooled.copiedBuffer(new byte[10]);
@@ -77,7 +78,7 @@ final class HttpPipelineTest {
 
     /// A connection to pages of which all but the version never come.
     private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> front) {
-        var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>());
+        var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(socket);
         HttpPipeline.behindTheCodec(() -> router, front, 60_000).forEach(channel.pipeline()::addLast);
         channel.freezeTime();
@@ -122,7 +123,7 @@ final class HttpPipelineTest {
                 var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
             }
         };
-        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>());
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         for (var front :
                 List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new HttpPipeliningHandler(), service))) {
             served.set(0);
@@ -172,7 +173,7 @@ final class HttpPipelineTest {
     /// Many clients ask by the minute, and would find their connection closed again and again.
     @Test
     void aConnectionStaysForMoreThanAMinuteBetweenRequests() {
-        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>());
+        var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(
                 HttpPipeline.behindTheCodec(() -> router, List.of(), 60_000).toArray(ChannelHandler[]::new));
         channel.freezeTime();

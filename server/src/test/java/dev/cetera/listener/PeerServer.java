@@ -9,6 +9,7 @@ import dev.cetera.node.FakeNode;
 import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.service.Services;
+import dev.cetera.version.Releases;
 import io.netty.channel.ChannelHandler;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,6 +53,7 @@ public final class PeerServer implements AutoCloseable {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
                 LIMITS.maxMessageBytes(),
                 startupPolicy,
+                () -> Releases.DEFAULT,
                 front,
                 times);
     }

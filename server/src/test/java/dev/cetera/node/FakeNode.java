@@ -15,6 +15,8 @@ import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -51,6 +53,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +69,9 @@ import org.jspecify.annotations.Nullable;
 /// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
 /// thread. Guarded by its own lock.
 public final class FakeNode implements Node, AutoCloseable {
+    public volatile Version release = Releases.DEFAULT;
+    public volatile boolean downgrading;
+
     private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
     private final ExecutorService answers = Executors.newSingleThreadExecutor();
@@ -455,6 +462,22 @@ public final class FakeNode implements Node, AutoCloseable {
         } else {
             answer(callback, MemberPromoteResponse.getDefaultInstance());
         }
+    }
+
+    @Override
+    public Version release() {
+        return release;
+    }
+
+    @Override
+    public boolean isDowngrading() {
+        return downgrading;
+    }
+
+    @Override
+    public void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback) {
+        seen.add(request);
+        answer(callback, DowngradeResponse.getDefaultInstance());
     }
 
     @Override

@@ -42,6 +42,9 @@ public sealed interface ApplyResult {
     /// The result of a v2 request. Such requests also carry member attributes and the cluster version.
     record V2Applied(long id) implements ApplyResult {}
 
+    /// A v3 request that sets member attributes, the cluster version or the downgrade.
+    record ClusterRequest(long id, Outcome<? extends Message> outcome) implements ApplyResult {}
+
     /// A change of the membership.
     ///
     /// @param change  for the raft machine: as committed, or about node 0 when it was refused

@@ -1,36 +1,94 @@
 package dev.cetera.apply;
 
+import dev.cetera.api.etcdserverpb.EmptyResponse;
 import dev.cetera.api.etcdserverpb.Request;
-import dev.cetera.cluster.BucketWrite;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipChange;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.mvcc.Outcome;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.raft.Entry;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
-import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Applies log entries that concern the membership and the v2 store that holds it. Confined to the applier.
+/// Applies log entries that concern the membership and the v2 store that holds it.
+///
+/// After a restart the log is replayed from the last snapshot. If the membership was loaded from that snapshot, the
+/// replay rebuilds it. If it was loaded from the backend, which is ahead, the entries that it contains are skipped.
+///
+/// Confined to the applier.
 final class MembershipApplier {
     private final Members members;
     private final V2Store legacy;
-    private final Backend backend;
     private final Version release;
+    private final ClusterRowWriter rows;
+
+    /// The backend's consistent index when it was loaded.
+    private final long contained;
+
+    /// Whether the rows stay as they are up to `contained`. Replayed entries would move them back in time.
+    private final boolean keepsRows;
+
+    /// The membership already reflects the entries up to here.
+    private final long skipUpTo;
+
+    /// The highest cluster version in the last snapshot or an entry after it.
+    private @Nullable Version highestVersion;
 
     /// @param members loaded from `legacy`
-    /// @param release of this program: a cluster that goes beyond it is refused
-    MembershipApplier(Members members, V2Store legacy, Backend backend, Version release) {
+    /// @param release the newest that this program can present; a cluster that goes beyond it is refused
+    /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; else 0
+    MembershipApplier(Members members, V2Store legacy, Backend backend, Version release, long skipUpTo)
+            throws IOException {
         this.members = members;
         this.legacy = legacy;
-        this.backend = backend;
         this.release = release;
+        this.skipUpTo = skipUpTo;
+        this.rows = new ClusterRowWriter(backend);
+        this.contained = backend.consistentIndex();
+        try (var file = backend.snapshot()) {
+            var stored = new StoredCluster(file);
+            this.keepsRows = Feature.MEMBER_BUCKET_REPAIR.in(stored.version());
+            members.restoreDowngrade(stored.downgradeTarget());
+        }
+        this.highestVersion = members.now().version();
+    }
+
+    long skipUpTo() {
+        return skipUpTo;
+    }
+
+    /// Whether a replay from the last snapshot would meet a cluster version above the present one.
+    boolean wasLowered() {
+        var version = members.now().version();
+        return version != null && highestVersion != null && VersionPolicy.isUpgrade(version, highestVersion);
+    }
+
+    void snapshotTaken() {
+        highestVersion = members.now().version();
+    }
+
+    /// Records a cluster version that the last snapshot or the log after it holds.
+    void sawVersion(@Nullable Version version) {
+        if (version != null) {
+            highestVersion = VersionPolicy.later(highestVersion, version);
+        }
+    }
+
+    /// Must be called after every entry.
+    void end(Entry entry) throws IOException {
+        if (entry.index() >= contained) {
+            rows.sync(members.now(), entry.term());
+        }
     }
 
     /// A change of the membership.
@@ -41,9 +99,12 @@ final class MembershipApplier {
         } catch (MalformedException damaged) {
             throw new IOException("entry " + entry + " can't be read", damaged);
         }
-        var result = apply(() -> members.apply(change));
-        if (result instanceof MembershipChange.Refused(var why)) {
-            return new ApplyResult.Configuration(new ConfChange(change.id(), change.type(), 0, change.context()), why);
+        var nothing = new ConfChange(change.id(), change.type(), 0, change.context());
+        if (entry.index() <= skipUpTo) {
+            return new ApplyResult.Configuration(nothing, null);
+        }
+        if (apply(entry, () -> members.apply(change)) instanceof MembershipChange.Refused(var why)) {
+            return new ApplyResult.Configuration(nothing, why);
         }
         return new ApplyResult.Configuration(change, null);
     }
@@ -52,27 +113,35 @@ final class MembershipApplier {
     ApplyResult changeSeveral(Entry entry) throws IOException {
         try {
             var change = RaftCodec.decodeConfChangeV2(entry.data());
-            var made = members.apply(change);
+            var made = entry.index() <= skipUpTo ? null : members.apply(change);
             if (made == null) {
                 return new ApplyResult.Reconfiguration(ConfChangeV2.NOTHING);
             }
-            made.forEach(single -> single.writes().forEach(this::store));
+            made.forEach(single -> store(entry, single));
             return new ApplyResult.Reconfiguration(change);
         } catch (MalformedException | V2FormatException damaged) {
             throw new IOException("entry " + entry + " can't be read", damaged);
         }
     }
 
-    /// A request of the v2 API. Members publish themselves by such ones, and the cluster its version.
-    ApplyResult legacy(Request request, long nowUnixNanos) throws IOException {
-        var aboutMembers = apply(() -> members.apply(request));
-        if (aboutMembers instanceof MembershipChange.VersionSet set) {
-            StateMachine.requireServable(set.version(), release);
-        }
-        if (aboutMembers == null) {
+    /// A request of the v2 API. Up to cluster version 3.5 these also carry member attributes and the version.
+    ApplyResult legacy(Entry entry, Request request, long nowUnixNanos) throws IOException {
+        sawVersion(Members.versionSetBy(new EntryPayload.V2(request)));
+        if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
             var _ = legacy.apply(request, nowUnixNanos);
         }
         return new ApplyResult.V2Applied(request.getID());
+    }
+
+    /// A v3 request that [concerns][Members#concerns] the membership.
+    ApplyResult request(Entry entry, EntryPayload.V3 payload) throws IOException {
+        sawVersion(Members.versionSetBy(payload));
+        // The downgrade is always loaded from the backend.
+        long known = payload.request().hasDowngradeInfoSet() ? contained : skipUpTo;
+        if (entry.index() > known) {
+            var _ = apply(entry, () -> members.apply(payload.request()));
+        }
+        return new ApplyResult.ClusterRequest(payload.id(), new Outcome.Done<>(EmptyResponse.getDefaultInstance()));
     }
 
     @FunctionalInterface
@@ -81,25 +150,25 @@ final class MembershipApplier {
         MembershipChange take() throws V2FormatException;
     }
 
-    private @Nullable MembershipChange apply(Step step) throws IOException {
+    private @Nullable MembershipChange apply(Entry entry, Step step) throws IOException {
         MembershipChange change;
         try {
             change = step.take();
         } catch (V2FormatException damaged) {
             throw new IOException("cannot apply the membership change in the log", damaged);
         }
+        if (change instanceof MembershipChange.VersionSet set) {
+            StateMachine.requireServable(set.version(), release);
+        }
         if (change != null) {
-            change.writes().forEach(this::store);
+            store(entry, change);
         }
         return change;
     }
 
-    private void store(BucketWrite write) {
-        var bucket = switch (write.table()) {
-            case MEMBERS -> Bucket.MEMBERS;
-            case MEMBERS_REMOVED -> Bucket.MEMBERS_REMOVED;
-            case CLUSTER -> Bucket.CLUSTER;
-        };
-        backend.write(bucket, write.key(), write.value());
+    private void store(Entry entry, MembershipChange change) {
+        if (entry.index() > contained || !keepsRows) {
+            change.writes().forEach(rows::write);
+        }
     }
 }

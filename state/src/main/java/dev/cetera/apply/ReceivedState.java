@@ -10,6 +10,7 @@ import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.LoadedIndex;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.raft.Snapshot;
+import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.MetaKey;
@@ -66,6 +67,22 @@ public final class ReceivedState {
         return accounts;
     }
 
+    /// The v2 store that goes with an installed snapshot. From cluster version 3.6 on it is built from the member
+    /// buckets, as etcd ignores the one in the message.
+    static byte[] v2Store(Backend installed, Snapshot snapshot) throws IOException {
+        try (var file = installed.snapshot()) {
+            return v2Store(file, snapshot);
+        }
+    }
+
+    private static byte[] v2Store(dev.cetera.schema.Snapshot file, Snapshot snapshot) throws IOException {
+        var stored = new StoredCluster(file);
+        return stored.isAuthoritative()
+                        && file.consistentIndex() == snapshot.meta().index()
+                ? Members.toV2Store(stored.membership())
+                : snapshot.data();
+    }
+
     /// Reads all of a database and of what came with it. Whoever accepts them can't go back to what it was
     /// before, so all that would stop it later must be found here. May take seconds.
     ///
@@ -73,13 +90,6 @@ public final class ReceivedState {
     /// @param snapshot came with it
     /// @throws IOException when this member could not go on from there, with what is wrong
     public static void check(Disk disk, Path path, Snapshot snapshot) throws IOException {
-        try {
-            var legacy = new V2Store();
-            legacy.recover(snapshot.data());
-            new Members(legacy).load();
-        } catch (V2FormatException damaged) {
-            throw new IOException("cannot read the snapshot's v2 store: " + damaged.getMessage(), damaged);
-        }
         try (var file = dev.cetera.schema.Snapshot.of(disk, path)) {
             var findings = file.check();
             if (!findings.isEmpty()) {
@@ -91,6 +101,14 @@ public final class ReceivedState {
             if (Long.compareUnsigned(file.consistentIndex(), index) < 0) {
                 throw new IOException("the database's consistent index is " + file.consistentIndex()
                         + ", below the snapshot index " + index);
+            }
+            try {
+                var legacy = new V2Store();
+                legacy.recover(v2Store(file, snapshot));
+                new Members(legacy).load();
+                var _ = new StoredCluster(file).downgradeTarget();
+            } catch (V2FormatException damaged) {
+                throw new IOException("cannot read the snapshot's v2 store: " + damaged.getMessage(), damaged);
             }
         }
     }

@@ -10,6 +10,7 @@ import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
+import dev.cetera.api.etcdserverpb.EmptyResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
@@ -22,6 +23,7 @@ import dev.cetera.auth.AuthStore;
 import dev.cetera.auth.Authorization;
 import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.lease.GrantResult;
 import dev.cetera.lease.LeaseRow;
@@ -76,9 +78,10 @@ public final class StateMachine {
     private final ResponseMemoryBudget budget;
     private final TxnApplier txnApplier;
     private final AuthApplier authApplier;
-    private final MembershipApplier membershipApplier;
     private final Version release;
     private final ChangeListener watchers;
+
+    private MembershipApplier membershipApplier;
 
     /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
     private long contained;
@@ -95,7 +98,8 @@ public final class StateMachine {
             Quota quota,
             ResponseMemoryBudget budget,
             Version release,
-            ChangeListener watchers) {
+            ChangeListener watchers)
+            throws IOException {
         this.backend = backend;
         this.store = store;
         this.lessor = lessor;
@@ -104,7 +108,7 @@ public final class StateMachine {
         this.authApplier = new AuthApplier(authStore, credentialProviders.hashing());
         this.legacy = legacy;
         this.members = members;
-        this.membershipApplier = new MembershipApplier(members, legacy, backend, release);
+        this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
         this.quota = quota;
         this.budget = budget;
         this.txnApplier = new TxnApplier(lessor, budget);
@@ -254,6 +258,34 @@ public final class StateMachine {
 
     // ---- the applier's ----
 
+    /// Replaces the membership of the snapshot by that of the backend, which is ahead of it. Must be called before
+    /// the first entry is applied.
+    public void loadMembership(Membership stored) throws IOException {
+        var ofSnapshot = members.now().version();
+        legacy.recover(Members.toV2Store(stored));
+        members.load();
+        membershipApplier = new MembershipApplier(members, legacy, backend, release, contained);
+        membershipApplier.sawVersion(ofSnapshot);
+    }
+
+    /// The index up to which the membership reflects the log although those entries may not be applied yet. No
+    /// snapshot may be taken before it.
+    public long membershipIndex() {
+        return membershipApplier.skipUpTo();
+    }
+
+    /// Whether the cluster version was lowered since the last snapshot. An etcd of the lower version refuses the
+    /// older entries, so a snapshot must cover them.
+    public boolean wasVersionLowered() {
+        return membershipApplier.wasLowered();
+    }
+
+    /// Encodes the v2 store for a snapshot on this member's disk.
+    public byte[] takeSnapshot() {
+        membershipApplier.snapshotTaken();
+        return saveLegacy();
+    }
+
     /// Goes over to the state that another member has sent, which is a later one of the same history. Readers
     /// see the one or the other; the key index exists twice meanwhile, for as long as it is read. After an
     /// error the member must stop: a restart goes on from the old files or the new ones.
@@ -273,7 +305,7 @@ public final class StateMachine {
         alarms.replaceBy(received.alarms());
         contained = backend.consistentIndex();
         try {
-            legacy.recover(snapshot.data());
+            legacy.recover(ReceivedState.v2Store(backend, snapshot));
             members.load();
         } catch (V2FormatException damaged) {
             throw new IOException("cannot read the snapshot's v2 store", damaged);
@@ -282,6 +314,7 @@ public final class StateMachine {
         if (version != null) {
             requireServable(version, release);
         }
+        membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
         watchers.restart(store.view().revision());
         return unfinished[0];
     }
@@ -299,6 +332,7 @@ public final class StateMachine {
             case CONF_CHANGE -> membershipApplier.change(entry);
             case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
         };
+        membershipApplier.end(entry);
         backend.consistentIndex(Math.max(entry.index(), contained));
         return applied;
     }
@@ -306,7 +340,9 @@ public final class StateMachine {
     private ApplyResult applyNormal(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         return switch (EntryPayload.decode(entry.data())) {
             case EntryPayload.Empty() -> new ApplyResult.NewTerm(entry.term());
-            case EntryPayload.V2(var request) -> membershipApplier.legacy(request, nowUnixNanos);
+            case EntryPayload.V2(var request) -> membershipApplier.legacy(entry, request, nowUnixNanos);
+            case EntryPayload.V3 request
+            when Members.concerns(request.request()) -> membershipApplier.request(entry, request);
             case EntryPayload.V3 request ->
                 entry.index() <= contained ? new ApplyResult.Nothing() : applyRequest(request, entry, nowNanos);
         };
@@ -410,6 +446,10 @@ public final class StateMachine {
         }
         if (request.hasAlarm()) {
             return new Outcome.Done<>(alarm(request.getAlarm()));
+        }
+        if (request.hasAuthStatus() || request.hasDowngradeVersionTest()) {
+            // Only etcd members propose these, and they change nothing.
+            return new Outcome.Done<>(EmptyResponse.getDefaultInstance());
         }
         if (request.hasRange()) {
             // Nobody proposes reads any more; there is nothing to change.

@@ -61,7 +61,7 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
         return new Member(id, urls, name, clientUrls, learner);
     }
 
-    Member asVoter() {
+    public Member asVoter() {
         return new Member(id, peerUrls, name, clientUrls, false);
     }
 }

@@ -54,6 +54,10 @@ final class MemberTree {
 
     void remove(long id) {
         demandDone(store.delete(path(id)));
+        markRemoved(id);
+    }
+
+    void markRemoved(long id) {
         demandDone(store.create(REMOVED + "/" + MemberId.text(id), ""));
     }
 

@@ -1,10 +1,17 @@
 package dev.cetera.cluster;
 
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.api.membershippb.Attributes;
+import dev.cetera.api.membershippb.ClusterMemberAttrSetRequest;
+import dev.cetera.api.membershippb.ClusterVersionSetRequest;
+import dev.cetera.api.membershippb.DowngradeInfoSetRequest;
+import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,21 +23,52 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the applier thread, except [#now], which any thread may call.
 ///
-/// Invariant: [#now] is what [#load] would read from the tree.
+/// Invariant: [#now] is what [#load] would read from the tree, apart from the downgrade.
 public final class Members {
-    /// As etcd 3.4 limits it.
-    private static final int MAX_LEARNERS = 1;
-
     private static final byte[] NO_CONTEXT = new byte[0];
-    private static final byte[] VERSION_ROW = "clusterVersion".getBytes(StandardCharsets.UTF_8);
-    private static final byte[] REMOVED_VALUE = "removed".getBytes(StandardCharsets.UTF_8);
 
     private final MemberTree tree;
+    private final long maxLearners;
     private volatile Membership now = Membership.NONE;
 
     /// Over a store that is empty, or else to be read by [#load].
     public Members(V2Store store) {
+        this(store, 1);
+    }
+
+    /// Creates an instance with a limit on learners, which applies at cluster versions where it is configurable.
+    public Members(V2Store store, long maxLearners) {
         this.tree = new MemberTree(store);
+        this.maxLearners = maxLearners;
+    }
+
+    /// Encodes a v2 store that holds nothing but this membership, as raft snapshots of etcd 3.6 and later carry it.
+    public static byte[] toV2Store(Membership membership) {
+        var store = new V2Store();
+        var tree = new MemberTree(store);
+        for (var member : membership.members()) {
+            tree.add(member);
+            tree.setAttributes(member);
+        }
+        membership.removed().stream().sorted().forEach(tree::markRemoved);
+        if (membership.version() != null) {
+            tree.setVersion(membership.version());
+        }
+        return store.save();
+    }
+
+    /// Returns an independent copy, on which changes can be tried.
+    public Members copy() throws V2FormatException {
+        var store = new V2Store();
+        store.recover(toV2Store(now));
+        var copy = new Members(store, maxLearners);
+        copy.load();
+        return copy;
+    }
+
+    /// Sets the downgrade after [#load]. Only the backend stores it.
+    public void restoreDowngrade(@Nullable Version target) {
+        now = now.withDowngradeTarget(target);
     }
 
     /// The membership as of the last applied entry.
@@ -63,7 +101,7 @@ public final class Members {
             }
             case ADD_LEARNER -> {
                 var refusal = validateAddition(member, context(change).member());
-                yield refusal == null && learners() >= MAX_LEARNERS ? MembershipRefusal.TOO_MANY_LEARNERS : refusal;
+                yield refusal == null && learners() >= learnerLimit() ? MembershipRefusal.TOO_MANY_LEARNERS : refusal;
             }
             case REMOVE_NODE -> member == null ? MembershipRefusal.ID_NOT_FOUND : null;
             case UPDATE_NODE ->
@@ -94,6 +132,10 @@ public final class Members {
                 .anyMatch(other -> other.peerUrls().stream().anyMatch(changed.peerUrls()::contains));
     }
 
+    private long learnerLimit() {
+        return Feature.CONFIGURABLE_LEARNER_LIMIT.in(now.version()) ? maxLearners : 1;
+    }
+
     private long learners() {
         return now.members().stream().filter(Member::learner).count();
     }
@@ -117,7 +159,7 @@ public final class Members {
                         .withPeerUrls(context(change).member().peerUrls());
                 tree.updateRaftAttributes(updated);
                 put(updated);
-                yield new MembershipChange.Updated(updated, List.of(row(updated)));
+                yield new MembershipChange.Updated(updated, List.of(MemberRows.member(updated)));
             }
         };
     }
@@ -147,27 +189,22 @@ public final class Members {
     private MembershipChange add(Member member) {
         tree.add(member);
         put(member);
-        return new MembershipChange.Added(member, List.of(row(member)));
+        return new MembershipChange.Added(member, List.of(MemberRows.member(member)));
     }
 
     private MembershipChange promote(long id) {
         var promoted = existing(id).asVoter();
         tree.updateRaftAttributes(promoted);
         put(promoted);
-        return new MembershipChange.Promoted(promoted, List.of(row(promoted)));
+        return new MembershipChange.Promoted(promoted, List.of(MemberRows.member(promoted)));
     }
 
     private MembershipChange remove(long id) {
         tree.remove(id);
         var removed = new HashSet<>(now.removed());
         removed.add(id);
-        now = new Membership(others(id), removed, now.version());
-        var key = rowKey(id);
-        return new MembershipChange.Removed(
-                id,
-                List.of(
-                        new BucketWrite(BucketWrite.Table.MEMBERS, key, null),
-                        new BucketWrite(BucketWrite.Table.MEMBERS_REMOVED, key, REMOVED_VALUE)));
+        now = now.withMembers(others(id), removed);
+        return new MembershipChange.Removed(id, List.of(MemberRows.deletion(id), MemberRows.removed(id)));
     }
 
     private Member existing(long id) {
@@ -186,7 +223,7 @@ public final class Members {
         var members = new ArrayList<>(others(member.id()));
         members.add(member);
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
-        now = new Membership(members, now.removed(), now.version());
+        now = now.withMembers(members, now.removed());
     }
 
     private static MemberJson.Context context(ConfChange change) throws V2FormatException {
@@ -206,11 +243,7 @@ public final class Members {
     /// @throws V2FormatException if it is one but can't be read, or is about a member that never was: the
     ///     member must stop
     public @Nullable MembershipChange apply(Request request) throws V2FormatException {
-        boolean plainPut = request.getMethod().equals("PUT")
-                && !request.hasPrevExist()
-                && request.getPrevIndex() == 0
-                && request.getPrevValue().isEmpty();
-        if (!plainPut) {
+        if (!isPlainPut(request)) {
             return null;
         }
         if (request.getPath().equals(MemberTree.VERSION)) {
@@ -218,11 +251,14 @@ public final class Members {
         }
         var publisher = MemberTree.publisher(request.getPath());
         var id = publisher == null ? null : MemberId.parse(publisher);
-        return id == null || id.isEmpty() ? null : publish(id.getAsLong(), request.getVal());
+        return id == null || id.isEmpty()
+                ? null
+                : publish(
+                        id.getAsLong(),
+                        MemberJson.read(request.getVal()).member().attributes());
     }
 
-    private MembershipChange publish(long id, String json) throws V2FormatException {
-        var attributes = MemberJson.read(json).member().attributes();
+    private MembershipChange publish(long id, Member.Attributes attributes) throws V2FormatException {
         var member = now.member(id);
         if (member == null) {
             if (now.isRemoved(id)) {
@@ -233,29 +269,39 @@ public final class Members {
         var published = member.withAttributes(attributes);
         tree.setAttributes(published);
         put(published);
-        return new MembershipChange.Published(published, List.of(row(published)));
+        return new MembershipChange.Published(published, List.of(MemberRows.member(published)));
     }
 
     private MembershipChange setVersion(String text) throws V2FormatException {
-        var version = Version.parse(text);
-        if (version == null) {
-            throw new V2FormatException("invalid cluster version: " + text);
-        }
+        var version = MemberRows.readVersion(text);
         var before = now.version();
         tree.setVersion(version);
-        now = new Membership(now.members(), now.removed(), version);
-        var row = new BucketWrite(
-                BucketWrite.Table.CLUSTER, VERSION_ROW, version.text().getBytes(StandardCharsets.UTF_8));
-        return new MembershipChange.VersionSet(before, version, List.of(row));
+        now = now.withVersion(version);
+        return new MembershipChange.VersionSet(before, version, List.of(MemberRows.version(version)));
     }
 
-    private static BucketWrite row(Member member) {
-        return new BucketWrite(
-                BucketWrite.Table.MEMBERS, rowKey(member.id()), member.json().getBytes(StandardCharsets.UTF_8));
+    /// Whether a v3 request is one for [#apply(InternalRaftRequest)].
+    public static boolean concerns(InternalRaftRequest request) {
+        return request.hasClusterVersionSet() || request.hasClusterMemberAttrSet() || request.hasDowngradeInfoSet();
     }
 
-    private static byte[] rowKey(long id) {
-        return MemberId.text(id).getBytes(StandardCharsets.UTF_8);
+    /// Applies a v3 request that sets a member's attributes, the cluster version or the downgrade.
+    ///
+    /// @throws V2FormatException if it names an invalid version or a member that never was: the member must stop
+    public MembershipChange apply(InternalRaftRequest request) throws V2FormatException {
+        if (request.hasClusterVersionSet()) {
+            return setVersion(request.getClusterVersionSet().getVer());
+        }
+        if (request.hasClusterMemberAttrSet()) {
+            var set = request.getClusterMemberAttrSet();
+            var attributes = set.getMemberAttributes();
+            return publish(
+                    set.getMemberID(), new Member.Attributes(attributes.getName(), attributes.getClientUrlsList()));
+        }
+        var downgrade = request.getDowngradeInfoSet();
+        var target = downgrade.getEnabled() ? MemberRows.readVersion(downgrade.getVer()) : null;
+        now = now.withDowngradeTarget(target);
+        return new MembershipChange.DowngradeSet(List.of(MemberRows.downgrade(target)));
     }
 
     // ---- what to propose ----
@@ -272,6 +318,48 @@ public final class Members {
     /// @param requestId under which the proposer waits
     public static Request setVersion(long requestId, Version version) {
         return put(requestId, MemberTree.VERSION, version.text());
+    }
+
+    /// The v3 request by which a member publishes itself.
+    public static InternalRaftRequest.Builder publishV3(long memberId, Member.Attributes attributes) {
+        return InternalRaftRequest.newBuilder()
+                .setClusterMemberAttrSet(ClusterMemberAttrSetRequest.newBuilder()
+                        .setMemberID(memberId)
+                        .setMemberAttributes(Attributes.newBuilder()
+                                .setName(attributes.name())
+                                .addAllClientUrls(attributes.clientUrls())));
+    }
+
+    /// The v3 request by which a leader sets the cluster version.
+    public static InternalRaftRequest.Builder setVersionV3(Version version) {
+        return InternalRaftRequest.newBuilder()
+                .setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version.text()));
+    }
+
+    /// The request that enables a downgrade, or with null ends it.
+    public static InternalRaftRequest.Builder setDowngrade(@Nullable Version target) {
+        var set = DowngradeInfoSetRequest.newBuilder();
+        return InternalRaftRequest.newBuilder()
+                .setDowngradeInfoSet(target == null ? set : set.setEnabled(true).setVer(target.text()));
+    }
+
+    /// The cluster version that a log entry sets; null if it sets none.
+    public static @Nullable Version versionSetBy(EntryPayload payload) {
+        return switch (payload) {
+            case EntryPayload.V2(var request)
+            when isPlainPut(request) && request.getPath().equals(MemberTree.VERSION) -> Version.parse(request.getVal());
+            case EntryPayload.V3(var request)
+            when request.hasClusterVersionSet() ->
+                Version.parse(request.getClusterVersionSet().getVer());
+            default -> null;
+        };
+    }
+
+    private static boolean isPlainPut(Request request) {
+        return request.getMethod().equals("PUT")
+                && !request.hasPrevExist()
+                && request.getPrevIndex() == 0
+                && request.getPrevValue().isEmpty();
     }
 
     private static Request put(long requestId, String path, String value) {

@@ -1,5 +1,6 @@
 package dev.cetera.cluster;
 
+import dev.cetera.raft.ConfState;
 import dev.cetera.version.Version;
 import java.util.List;
 import java.util.Set;
@@ -10,13 +11,46 @@ import org.jspecify.annotations.Nullable;
 /// @param members by ascending unsigned id
 /// @param removed ids that can never come back
 /// @param version null until the first leader has decided it
+/// @param downgradeTarget null unless a downgrade is enabled
 public record Membership(
-        List<Member> members, Set<Long> removed, @Nullable Version version) {
+        List<Member> members,
+        Set<Long> removed,
+        @Nullable Version version,
+        @Nullable Version downgradeTarget) {
     static final Membership NONE = new Membership(List.of(), Set.of(), null);
 
     public Membership {
         members = List.copyOf(members);
         removed = Set.copyOf(removed);
+    }
+
+    /// Without a downgrade.
+    public Membership(List<Member> members, Set<Long> removed, @Nullable Version version) {
+        this(members, removed, version, null);
+    }
+
+    public Membership withVersion(@Nullable Version other) {
+        return new Membership(members, removed, other, downgradeTarget);
+    }
+
+    public Membership withDowngradeTarget(@Nullable Version other) {
+        return new Membership(members, removed, version, other);
+    }
+
+    public Membership withMembers(List<Member> others, Set<Long> othersRemoved) {
+        return new Membership(others, othersRemoved, version, downgradeTarget);
+    }
+
+    /// The raft configuration of these members.
+    public ConfState confState() {
+        return new ConfState(idsWhere(false), idsWhere(true), List.of(), List.of(), false);
+    }
+
+    private List<Long> idsWhere(boolean learner) {
+        return members.stream()
+                .filter(member -> member.learner() == learner)
+                .map(Member::id)
+                .toList();
     }
 
     public @Nullable Member member(long id) {

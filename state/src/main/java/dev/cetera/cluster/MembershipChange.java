@@ -33,6 +33,9 @@ public sealed interface MembershipChange {
     record VersionSet(@Nullable Version before, Version version, List<BucketWrite> writes)
             implements MembershipChange {}
 
+    /// A downgrade was enabled or has ended.
+    record DowngradeSet(List<BucketWrite> writes) implements MembershipChange {}
+
     /// Nothing changed; raft must be told a change of nothing (node id 0).
     record Refused(MembershipRefusal why) implements MembershipChange {}
 }

@@ -9,7 +9,13 @@ public enum MetaKey {
     /// Revision of the last compaction that was accepted, as a revision key.
     SCHEDULED_COMPACTION("scheduledCompactRev"),
     /// Revision of the last compaction that is done, as a revision key.
-    FINISHED_COMPACTION("finishedCompactRev");
+    FINISHED_COMPACTION("finishedCompactRev"),
+    /// Term of the entry at the consistent index; 8 bytes big-endian. Since etcd 3.5.
+    TERM("term"),
+    /// The raft configuration as JSON. Since etcd 3.5, which reads it only to detect the storage version.
+    CONF_STATE("confState"),
+    /// The cluster version as text. Since etcd 3.6.
+    STORAGE_VERSION("storageVersion");
 
     private final String text;
 

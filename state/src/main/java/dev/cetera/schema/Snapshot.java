@@ -22,6 +22,9 @@ public final class Snapshot implements Closeable {
     /// Of a file that is no backend's.
     static final long NO_GENERATION = -1;
 
+    private static final List<MetaKey> UNHASHED =
+            List.of(MetaKey.CONSISTENT_INDEX, MetaKey.TERM, MetaKey.STORAGE_VERSION);
+
     private final ReadTx tx;
     private final long generation;
 
@@ -106,17 +109,17 @@ public final class Snapshot implements Closeable {
         return tx.buckets();
     }
 
-    /// CRC-32C over the name, then every key and value, of every bucket in order; not the consistent index, in
+    /// CRC-32C over the name, then every key and value, of every bucket in order; not the meta keys in
     /// which members with the same data differ.
     public int hash() throws IOException {
         var crc = new CRC32C();
         for (var name : tx.buckets()) {
             crc.update(name);
-            var skipped = Arrays.equals(name, Bucket.META.bytes()) ? MetaKey.CONSISTENT_INDEX.bytes() : null;
+            boolean meta = Arrays.equals(name, Bucket.META.bytes());
             var cursor = cursor(name);
             for (var more = cursor.first(); more; more = cursor.next()) {
                 var key = cursor.key();
-                if (!Arrays.equals(key, skipped)) {
+                if (!meta || UNHASHED.stream().noneMatch(skipped -> Arrays.equals(key, skipped.bytes()))) {
                     crc.update(key);
                     crc.update(cursor.value());
                 }

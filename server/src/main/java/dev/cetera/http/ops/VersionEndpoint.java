@@ -4,6 +4,7 @@ import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.node.Node;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -13,33 +14,44 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
     private static final String PROGRAM = ",\"program\":\"cetera\"";
 
+    private static final String UNDECIDED = "not_decided";
+
+    private final Supplier<Version> release;
     private final Supplier<String> clusterVersion;
     private final String extraFields;
 
-    private VersionEndpoint(Supplier<String> clusterVersion, String extraFields) {
+    private VersionEndpoint(Supplier<Version> release, Supplier<String> clusterVersion, String extraFields) {
+        this.release = release;
         this.clusterVersion = clusterVersion;
         this.extraFields = extraFields;
     }
 
     static VersionEndpoint forClients(Node node) {
-        return new VersionEndpoint(node::clusterVersion, "");
+        return new VersionEndpoint(node::release, node::clusterVersion, "");
     }
 
     public static VersionEndpoint forPeers(Node node) {
-        return new VersionEndpoint(node::clusterVersion, PROGRAM);
+        return new VersionEndpoint(node::release, node::clusterVersion, PROGRAM);
     }
 
     /// For a member that has not opened its data directory yet.
-    public static VersionEndpoint undecided() {
-        return new VersionEndpoint(() -> "not_decided", "");
+    public static VersionEndpoint undecided(Supplier<Version> release) {
+        return new VersionEndpoint(release, () -> UNDECIDED, "");
     }
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        reply.accept(
-                request.method().equals("GET")
-                        ? Response.json("{\"etcdserver\":\"" + Version.CURRENT.text() + "\",\"etcdcluster\":\""
-                                + clusterVersion.get() + "\"" + extraFields + "}")
-                        : Response.notAllowed("GET"));
+        reply.accept(request.method().equals("GET") ? Response.json(body()) : Response.notAllowed("GET"));
+    }
+
+    private String body() {
+        var server = release.get();
+        var cluster = clusterVersion.get();
+        // The storage version changes in the same transaction as the cluster version.
+        var storage = Feature.STORAGE_STATUS.in(server)
+                ? ",\"storage\":\"" + (cluster.equals(UNDECIDED) ? "unknown" : cluster) + "\""
+                : "";
+        return "{\"etcdserver\":\"" + server.text() + "\",\"etcdcluster\":\"" + cluster + "\"" + storage + extraFields
+                + "}";
     }
 }

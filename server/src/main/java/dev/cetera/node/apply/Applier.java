@@ -113,6 +113,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
         /// A v2 request is applied; members' attributes and the cluster's version come that way.
         void legacyApplied(long requestId);
+
+        /// A v3 request has set member attributes, the cluster version or the downgrade.
+        void clusterChanged();
+
+        /// The cluster version was lowered at or before `index`. Entries up to there must not reach new members.
+        void versionLowered(long index);
     }
 
     /// Changes that the backend takes in one transaction at most, by etcd's measure.
@@ -237,6 +243,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 logAlarms(alarmsBefore, machine.alarms().list());
             }
             if (applied instanceof ApplyResult.V2Applied
+                    || applied instanceof ApplyResult.ClusterRequest
                     || applied instanceof ApplyResult.Configuration
                     || applied instanceof ApplyResult.Reconfiguration) {
                 membershipLogger.changed(membersBefore, machine.members().now());
@@ -245,7 +252,14 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
         var last = entries.getLast();
         effects.applied(last.index());
-        if (Long.compareUnsigned(last.index() - snapshotIndex, snapshotCount) > 0
+        if (last.index() < machine.membershipIndex()) {
+            return;
+        }
+        if (machine.wasVersionLowered()) {
+            LOG.info("Cluster version downgrade detected, forcing snapshot");
+            snapshot(last);
+            effects.versionLowered(last.index());
+        } else if (Long.compareUnsigned(last.index() - snapshotIndex, snapshotCount) > 0
                 || bytesSinceSnapshot > snapshotBytes) {
             snapshot(last);
         }
@@ -271,7 +285,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
     /// One at a time, between two batches: whoever asked may wait, and the clients of this member should not.
     private void makeDeparting() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
-            if (appliedTerm <= request.term()) {
+            if (appliedTerm <= request.term() && appliedIndex >= machine.membershipIndex()) {
                 var meta = new SnapshotMeta(appliedIndex, appliedTerm, conf);
                 effects.depart(new InstallSnapshot(
                         request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveLegacy())));
@@ -319,6 +333,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 answer(id, outcome);
                 effects.revoked(lease);
             }
+            case ApplyResult.ClusterRequest(long id, var outcome) -> {
+                answer(id, outcome);
+                effects.clusterChanged();
+            }
             case ApplyResult.V2Applied v2Applied -> effects.legacyApplied(v2Applied.id());
             case ApplyResult.Configuration(var change, var refusal) -> {
                 conf = conf.with(change);
@@ -343,7 +361,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         LOG.info("start to snapshot (applied: " + last.index() + ", lastsnap: " + snapshotIndex + ")");
         snapshotIndex = last.index();
         bytesSinceSnapshot = 0;
-        effects.snapshot(new Snapshot(new SnapshotMeta(last.index(), last.term(), conf), machine.saveLegacy()));
+        effects.snapshot(new Snapshot(new SnapshotMeta(last.index(), last.term(), conf), machine.takeSnapshot()));
     }
 
     private static void logAlarms(List<AlarmMember> before, List<AlarmMember> after) {

@@ -1,5 +1,6 @@
 package dev.cetera.node.apply;
 
+import dev.cetera.apply.StoredCluster;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
@@ -342,8 +343,18 @@ public final class Committer implements Loop.Work<Committer.Task> {
             effects.notImaged(message);
             return;
         }
+        var exact = new StoredCluster(file).raftSnapshot();
+        if (exact != null && exact.meta().term() > message.term()) {
+            file.close(); // the sender was deposed since
+            effects.notImaged(message);
+            return;
+        }
         var image = new BackendSnapshotSource(file, Committer::tellOfImage, effects::unreadable);
-        effects.imaged(new OutgoingSnapshot(message, image));
+        effects.imaged(new OutgoingSnapshot(
+                exact == null
+                        ? message
+                        : new Message.InstallSnapshot(message.to(), message.from(), message.term(), exact),
+                image));
     }
 
     private static void tellOfImage(long bytes) {

@@ -47,6 +47,10 @@ public final class MembershipLogger {
             }
         }
         versionChanged(before.version(), after.version());
+        var target = after.downgradeTarget();
+        if (target != null && target.equals(after.version()) && !target.equals(before.version())) {
+            LOG.info("The server is ready to downgrade to " + target.shortText());
+        }
     }
 
     private static void versionChanged(@Nullable Version before, @Nullable Version after) {

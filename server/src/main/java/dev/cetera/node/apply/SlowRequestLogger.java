@@ -54,6 +54,7 @@ public final class SlowRequestLogger {
             case ApplyResult.Nothing _,
                     ApplyResult.NewTerm _,
                     ApplyResult.V2Applied _,
+                    ApplyResult.ClusterRequest _,
                     ApplyResult.Configuration _,
                     ApplyResult.Reconfiguration _ -> null;
         };

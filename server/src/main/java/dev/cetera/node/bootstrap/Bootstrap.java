@@ -2,10 +2,12 @@ package dev.cetera.node.bootstrap;
 
 import dev.cetera.apply.ApplyResult;
 import dev.cetera.apply.StateMachine;
+import dev.cetera.apply.StoredCluster;
 import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
 import dev.cetera.config.Clustering;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
@@ -30,7 +32,8 @@ import dev.cetera.schema.Backend;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
-import dev.cetera.version.Version;
+import dev.cetera.version.Releases;
+import dev.cetera.version.VersionPolicy;
 import dev.cetera.wal.Wal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -192,10 +195,13 @@ public final class Bootstrap {
                     + backend.consistentIndex() + ", and there is no WAL in " + config.logDir());
         }
         disk.syncDirectory(config.snapDir());
+        new StartRelease(disk, config).record(initialState.release());
+        around.release().set(initialState.release());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
         var wal = opened(Wal.create(disk, config.logDir(), metadata, around.walOptions()));
         var legacy = new V2Store();
-        var machine = machine(backend, legacy, new Members(legacy));
+        var machine =
+                machine(backend, legacy, new Members(legacy, config.settings().number("max-learners")));
         return new Result(
                 initialState.memberId(),
                 initialState.clusterId(),
@@ -243,7 +249,7 @@ public final class Bootstrap {
         var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
         var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
         var legacy = new V2Store();
-        var members = new Members(legacy);
+        var members = new Members(legacy, config.settings().number("max-learners"));
         if (snapshot != null) {
             recoverLegacy(snapshot, legacy, members);
         } else if (!disk.exists(config.backendFile())) {
@@ -251,6 +257,7 @@ public final class Bootstrap {
         }
         var backend =
                 opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
+        requireServable(backend);
         var mark = snapshot == null
                 ? Wal.SnapshotMark.NONE
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
@@ -270,7 +277,11 @@ public final class Bootstrap {
             recovered = writeFirstEntries(wal, beginningOf(replay.metadata()));
         }
         var machine = machine(backend, legacy, members);
-        if (isLeftBehind(memberId, recovered, backend, legacy)) {
+        recovered = loadBackendMembership(recovered, machine.machine());
+        around.release()
+                .set(new StartRelease(disk, config)
+                        .ofRestart(memberId, members.now().version(), recovered.entries(), backend));
+        if (isLeftBehind(memberId, recovered, machine.machine())) {
             recovered = goOnBehind(wal, recovered, machine.machine());
         }
         recovered = switch (config.clustering().restart()) {
@@ -279,13 +290,52 @@ public final class Bootstrap {
                         + " at commit index " + recovered.hardState().commit());
                 yield recovered;
             }
-            case ALONE -> forceAlone(wal, memberId, clusterId, recovered, backend.consistentIndex(), legacy);
+            case ALONE -> forceAlone(wal, memberId, clusterId, recovered, machine.machine());
         };
         // What a founder's log begins with is committed; one that joined knows nobody before it is given something.
         boolean knowsNobody = recovered.hardState().commit() == 0;
         List<Member> remotes = knowsNobody ? new ExistingCluster(config, around).others() : List.of();
         return new Result(
                 memberId, clusterId, machine.machine(), machine.unfinished(), recovered, wal, disk, snapshots, remotes);
+    }
+
+    /// Refuses the backend of a newer release before any file is changed.
+    private static void requireServable(Backend backend) throws IOException {
+        try (var file = backend.snapshot()) {
+            var stored = new StoredCluster(file);
+            var version = stored.version();
+            if (version != null) {
+                StateMachine.requireServable(version, Releases.NEWEST);
+            }
+            var storage = stored.storageVersion();
+            if (storage != null && VersionPolicy.isTooNew(storage, Releases.NEWEST)) {
+                throw new StartException("storage version " + storage + " of " + backend.path()
+                        + " is not supported; the newest is " + Releases.NEWEST.shortText());
+            }
+        }
+    }
+
+    /// From cluster version 3.6 on the backend is the source of truth: raft and the state machine start from its
+    /// membership, and skip the changes in the log that it contains.
+    private static RecoveredState loadBackendMembership(RecoveredState log, StateMachine machine) throws IOException {
+        Membership membership;
+        long index = machine.backend().consistentIndex();
+        try (var file = machine.backend().snapshot()) {
+            var stored = new StoredCluster(file);
+            if (!stored.isAuthoritative()) {
+                return log;
+            }
+            // A restore writes its members to the snapshot, and older tools leave the backup's rows in the backend.
+            var ofSnapshot = machine.members().now();
+            boolean restored =
+                    index > 0 && ofSnapshot.version() == null && log.snapshot().index() == index;
+            membership = restored
+                    ? ofSnapshot.withVersion(stored.version())
+                    : BackendMembership.verify(stored.membership(), index, log);
+        }
+        machine.loadMembership(membership);
+        var meta = new SnapshotMeta(log.snapshot().index(), log.snapshot().term(), membership.confState());
+        return new RecoveredState(log.hardState(), meta, log.entries(), log.applied());
     }
 
     /// The keys that a member was restored with are in no entry but in its database alone, and its log names a
@@ -325,7 +375,7 @@ public final class Bootstrap {
     /// more.
     private InitialState beginningOf(Wal.Metadata metadata) throws StartException {
         if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
-            return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of());
+            return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.DEFAULT);
         }
         var initialState = new NewCluster(config, around).describe();
         if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {
@@ -340,12 +390,12 @@ public final class Bootstrap {
     /// Whether the log ends before what the database holds, and nobody else can send what it lacks: the two are
     /// copies of different moments, or a disk has lost what it had confirmed. New entries at those indexes would
     /// be taken for old ones and passed over, and their clients would wait in vain.
-    private boolean isLeftBehind(long memberId, RecoveredState recovered, Backend backend, V2Store legacy)
-            throws IOException {
+    private boolean isLeftBehind(long memberId, RecoveredState recovered, StateMachine machine) throws IOException {
+        var backend = machine.backend();
         long last = ForceNewCluster.lastIndex(recovered);
         long contained = backend.consistentIndex();
         boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
-        if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, backend, legacy))) {
+        if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
             return false;
         }
         var gap = "the WAL in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
@@ -382,9 +432,9 @@ public final class Bootstrap {
     }
 
     private static RecoveredState forceAlone(
-            Wal wal, long memberId, long clusterId, RecoveredState before, long contained, V2Store legacy)
-            throws IOException {
-        var forced = ForceNewCluster.force(memberId, before, contained, legacy);
+            Wal wal, long memberId, long clusterId, RecoveredState before, StateMachine machine) throws IOException {
+        var forced = ForceNewCluster.force(
+                memberId, before, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
         var recovered = forced.recovered();
         wal.append(recovered.hardState(), forced.appended());
         wal.sync();
@@ -404,7 +454,7 @@ public final class Bootstrap {
         }
         var version = members.now().version();
         if (version != null) {
-            StateMachine.requireServable(version, Version.CURRENT);
+            StateMachine.requireServable(version, Releases.NEWEST);
         }
         LOG.info("recovered store from snapshot at index " + snapshot.meta().index());
     }
@@ -416,7 +466,7 @@ public final class Bootstrap {
                 members,
                 Lessor.minTtlSeconds(config.electionTicks(), config.tickMillis()),
                 config.effectiveQuotaBytes(),
-                Version.CURRENT,
+                Releases.NEWEST,
                 credentialProviders,
                 around.sizes().state(),
                 watchers);

@@ -10,6 +10,7 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.node.spi.PeerClient.ClusterView;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
@@ -43,10 +44,16 @@ final class ExistingCluster {
                 .filter(member -> member.name().equals(config.name()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("checked: the local name is among them"));
-        if (!isCompatible(members, own.id())) {
+        var version = compatibleVersion(members, own.id());
+        if (version == null) {
             throw new StartException("incompatible with current running cluster");
         }
-        return new InitialState(own.id(), view.clusterId(), List.of(), view.members());
+        return new InitialState(
+                own.id(),
+                view.clusterId(),
+                List.of(),
+                view.members(),
+                Releases.presenting(version, config.initialRelease()));
     }
 
     /// Who is there, for a member that was told who it is, and stopped before its log said anything of the others:
@@ -138,28 +145,28 @@ final class ExistingCluster {
         return "[" + String.join(" ", texts) + "]";
     }
 
-    /// Whether this release can serve at the cluster's version: one of the others must say so, none must say
-    /// something else, and those that don't answer are passed over.
-    private boolean isCompatible(List<Member> members, long own) throws StartException {
-        boolean compatible = false;
+    /// The cluster version, or null if this program cannot serve it. Members that do not respond are skipped, but
+    /// at least one must respond.
+    private @Nullable Version compatibleVersion(List<Member> members, long own) throws StartException {
+        Version compatible = null;
         for (var member : members) {
             var version = member.id() == own ? null : clusterVersion(member);
             if (version == null) {
                 continue;
             }
-            var most = Version.CURRENT.withoutPatch();
+            var most = Releases.NEWEST.withoutPatch();
             if (VersionPolicy.isTooOld(version)) {
                 LOG.warning("the running cluster version(" + version.text()
                         + ") is lower than the minimal cluster version(" + VersionPolicy.MIN_CLUSTER.text()
                         + ") supported");
-                return false;
+                return null;
             }
             if (VersionPolicy.isTooNew(version, most)) {
                 LOG.warning("the running cluster version(" + version.text()
                         + ") is higher than the maximum cluster version(" + most.text() + ") supported");
-                return false;
+                return null;
             }
-            compatible = true;
+            compatible = VersionPolicy.later(compatible, version);
         }
         return compatible;
     }

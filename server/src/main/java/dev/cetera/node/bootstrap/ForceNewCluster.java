@@ -1,5 +1,6 @@
 package dev.cetera.node.bootstrap;
 
+import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
@@ -12,10 +13,8 @@ import dev.cetera.raft.HardState;
 import dev.cetera.raft.RecoveredState;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
-import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.v2.V2FormatException;
-import dev.cetera.v2.V2Store;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -39,15 +38,17 @@ final class ForceNewCluster {
     /// @param appended on top of what its log holds; not on disk yet
     record Forced(RecoveredState recovered, List<Entry> appended) {}
 
-    /// @param contained entries up to here, all of them in the log or its snapshot, have changed the database, so
-    ///                  they were committed: the log may not say so, for that is written without a sync
-    /// @param legacy    as of the snapshot; left as it is
+    /// @param contained entries up to here have changed the backend, so they were committed; the WAL may not say so,
+    ///     because it writes that without a sync
+    /// @param members the membership that the member starts from; left as it is
+    /// @param skipUpTo the index up to which `members` already reflects the entries
     /// @throws IOException when an entry can't be read
-    static Forced force(long memberId, RecoveredState before, long contained, V2Store legacy) throws IOException {
+    static Forced force(long memberId, RecoveredState before, long contained, Members members, long skipUpTo)
+            throws IOException {
         long known =
                 Math.max(Math.max(before.hardState().commit(), before.snapshot().index()), contained);
         var kept = new ArrayList<Entry>();
-        var judges = copyOfMembers(legacy);
+        var judges = members.copy();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
             // What a member has in its log while it is the only voter is committed, and may have been acknowledged.
@@ -55,7 +56,7 @@ final class ForceNewCluster {
                 break;
             }
             kept.add(entry);
-            conf = after(conf, entry, judges);
+            conf = entry.index() <= skipUpTo ? conf : after(conf, entry, judges);
         }
         if (kept.size() < before.entries().size()) {
             LOG.info("discarding " + (before.entries().size() - kept.size()) + " uncommitted WAL entries");
@@ -75,16 +76,16 @@ final class ForceNewCluster {
     /// Whether this member is all of its cluster: by its log, and by its database, which may know of others who
     /// came with entries that the log lacks.
     ///
-    /// @param legacy as of the snapshot; left as it is
+    /// @param machine as it was opened; left as it is
     /// @throws IOException when an entry or the database can't be read
-    static boolean isAlone(long memberId, RecoveredState before, Backend backend, V2Store legacy) throws IOException {
-        var judges = copyOfMembers(legacy);
+    static boolean isAlone(long memberId, RecoveredState before, StateMachine machine) throws IOException {
+        var judges = machine.members().copy();
         var conf = before.snapshot().conf();
         for (var entry : before.entries()) {
-            conf = after(conf, entry, judges);
+            conf = entry.index() <= machine.membershipIndex() ? conf : after(conf, entry, judges);
         }
         var ids = new ArrayList<String>();
-        backend.forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
+        machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
         return members(conf).equals(Set.of(memberId))
                 && Set.of(MemberId.text(memberId)).containsAll(ids);
     }
@@ -108,15 +109,6 @@ final class ForceNewCluster {
 
     private static boolean isOnlyVoter(long memberId, ConfState conf) {
         return conf.votersOutgoing().isEmpty() && conf.voters().equals(List.of(memberId));
-    }
-
-    /// To try changes on.
-    private static Members copyOfMembers(V2Store legacy) throws IOException {
-        var copy = new V2Store();
-        copy.recover(legacy.save());
-        var members = new Members(copy);
-        members.load();
-        return members;
     }
 
     /// The configuration that raft has after an entry. The log holds refused changes, too: they change nothing.

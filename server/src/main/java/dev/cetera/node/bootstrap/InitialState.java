@@ -2,13 +2,15 @@ package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.raft.ConfChange;
+import dev.cetera.version.Version;
 import java.util.List;
 
 /// The identity and first log entries of a member without data.
 ///
 /// @param founders the membership changes that start every initial member's log; empty for a joining member
 /// @param remotes the members of a running cluster, which are not yet in this member's log
-record InitialState(long memberId, long clusterId, List<ConfChange> founders, List<Member> remotes) {
+/// @param release the release that it presents until it has caught up
+record InitialState(long memberId, long clusterId, List<ConfChange> founders, List<Member> remotes, Version release) {
     InitialState {
         founders = List.copyOf(founders);
         remotes = List.copyOf(remotes);

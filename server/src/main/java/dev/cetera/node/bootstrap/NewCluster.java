@@ -42,7 +42,8 @@ final class NewCluster {
         try {
             var resolved = cluster.found(config.clusterToken());
             long own = MemberId.founding(cluster.urls(config.name()), config.clusterToken());
-            return new InitialState(own, resolved.clusterId(), resolved.confChanges(), List.of());
+            return new InitialState(
+                    own, resolved.clusterId(), resolved.confChanges(), List.of(), config.initialRelease());
         } catch (BadClusterException bad) {
             throw new StartException(String.valueOf(bad.getMessage()), bad);
         }

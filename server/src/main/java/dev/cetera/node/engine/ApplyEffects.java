@@ -197,4 +197,14 @@ final class ApplyEffects implements Applier.Effects {
         nodeMetrics.legacyWritten();
         backgroundTasks.legacyApplied(requestId);
     }
+
+    @Override
+    public void clusterChanged() {
+        backgroundTasks.clusterChanged();
+    }
+
+    @Override
+    public void versionLowered(long index) {
+        loops.raft(new RaftLoop.Input.Truncate(index));
+    }
 }

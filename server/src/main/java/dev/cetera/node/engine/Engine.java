@@ -49,6 +49,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.token.TokenProvider;
+import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
@@ -82,6 +83,7 @@ public final class Engine implements RaftReceiver {
     private static final Log LOG = Log.of("etcdserver");
 
     private final MemberConfig config;
+    private final PresentedRelease release;
     private final TimeSource time;
     private final RaftTransport transport;
     private final long memberId;
@@ -147,6 +149,7 @@ public final class Engine implements RaftReceiver {
 
     private Engine(MemberConfig config, Bootstrap.Result result, NodeEnvironment around) {
         this.config = config;
+        this.release = around.release();
         this.time = around.time();
         this.transport = around.link();
         this.nodeMetrics = around.meters();
@@ -270,7 +273,7 @@ public final class Engine implements RaftReceiver {
             LOG.warning("backend quota " + config.quotaBytes() + " exceeds maximum recommended quota "
                     + RECOMMENDED_QUOTA_BYTES);
         }
-        LOG.info("starting server... [version: " + Version.CURRENT.text() + ", cluster version: "
+        LOG.info("starting server... [version: " + release.get().text() + ", cluster version: "
                 + (version == null ? "to_be_decided" : version.shortText()) + "]");
         var unfinished = result.unfinished();
         if (unfinished != null) {
@@ -331,6 +334,11 @@ public final class Engine implements RaftReceiver {
     @Override
     public Membership membership() {
         return machine.members().now();
+    }
+
+    /// The etcd release that this member presents.
+    public Version release() {
+        return release.get();
     }
 
     public StateMachine machine() {

@@ -116,7 +116,20 @@ public final class Proposer {
             callback.refused(Refusal.REQUEST_TOO_LARGE);
             return;
         }
-        var data = complete.toByteArray();
+        submit(id, complete.toByteArray(), inTerm, callback);
+    }
+
+    /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
+    public void proposeInternal(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+        long id = ids.next();
+        submit(
+                id,
+                request.setHeader(RequestHeader.newBuilder().setID(id)).build().toByteArray(),
+                0,
+                callback);
+    }
+
+    private void submit(long id, byte[] data, long inTerm, Callback<Outcome<? extends Message>> callback) {
         var waiter = waiting(callback, data.length);
         var refusal = requests.register(id, waiter);
         if (refusal != null) {

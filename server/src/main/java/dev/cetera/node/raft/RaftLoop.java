@@ -79,6 +79,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         /// A snapshot covers the log up to here.
         record Compact(long index) implements Input {}
+
+        /// A member that lacks an applied entry up to here must get a snapshot instead.
+        record Truncate(long index) implements Input {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -261,6 +264,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.ReadRound() -> {}
             case Input.Reconfigured(var change) -> raft.confChanged(change);
             case Input.Compact(long index) -> retention.cut(raft, index);
+            case Input.Truncate(long index) -> raft.compactBehind(index, 0, 0);
         }
     }
 

@@ -12,6 +12,8 @@ import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -50,6 +52,7 @@ import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +68,7 @@ public final class LocalNode implements Node {
     private record Handlers(
             RaftRequests proposals,
             MemberRequests changes,
+            DowngradeRequests downgrades,
             KeyRequests keys,
             LeaseRequests leases,
             MaintenanceRequests maintenance,
@@ -99,6 +103,7 @@ public final class LocalNode implements Node {
         this.handlers = new Handlers(
                 requests,
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
+                new DowngradeRequests(engine, requests),
                 new KeyRequests(engine.machine(), requests, work, engine.time(), engine.meters()),
                 new LeaseRequests(engine, requests, work),
                 new MaintenanceRequests(engine, requests, keyHashes, maintenance),
@@ -206,6 +211,16 @@ public final class LocalNode implements Node {
     public String clusterVersion() {
         var version = engine.machine().members().now().version();
         return version == null ? "not_decided" : version.text();
+    }
+
+    @Override
+    public Version release() {
+        return engine.release();
+    }
+
+    @Override
+    public boolean isDowngrading() {
+        return engine.membership().downgradeTarget() != null;
     }
 
     @Override
@@ -362,6 +377,11 @@ public final class LocalNode implements Node {
     @Override
     public void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
         ifRoot(callback, () -> transfer(request, callback));
+    }
+
+    @Override
+    public void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback) {
+        handlers.downgrades().downgrade(authorizer, request, callback);
     }
 
     private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {

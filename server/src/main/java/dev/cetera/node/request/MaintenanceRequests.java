@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
+import dev.cetera.api.etcdserverpb.DowngradeInfo;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -22,6 +23,7 @@ import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.snapshot.BackendSnapshotSource;
 import dev.cetera.raft.Status;
+import dev.cetera.version.Feature;
 
 /// Handles operator requests for the member's status, backend file and alarms. Thread-safe: stateless.
 final class MaintenanceRequests {
@@ -69,6 +71,16 @@ final class MaintenanceRequests {
                 .setRaftIndex(engine.appliedIndex())
                 .setRaftAppliedIndex(engine.appliedIndex())
                 .setRaftTerm(status.term());
+        var version = engine.membership().version();
+        var target = engine.membership().downgradeTarget();
+        // Also during a downgrade to 3.5: operators wait for the storage version before they replace etcd members.
+        if (Feature.STORAGE_STATUS.in(engine.release()) || target != null) {
+            response.setStorageVersion(version == null ? "" : version.text())
+                    .setDbSizeQuota(engine.config().shownQuotaBytes())
+                    .setDowngradeInfo(DowngradeInfo.newBuilder()
+                            .setEnabled(target != null)
+                            .setTargetVersion(target == null ? "" : target.text()));
+        }
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
         }

@@ -110,7 +110,7 @@ final class RaftRequests {
     }
 
     /// Goes on if the caller may, once this member knows all that was acknowledged.
-    private void enterUpToDate(
+    void enterUpToDate(
             Authorizer authorizer,
             Function<Authorization, @Nullable Refusal> need,
             Callback<?> callback,

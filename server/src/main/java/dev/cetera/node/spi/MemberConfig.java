@@ -3,8 +3,12 @@ package dev.cetera.node.spi;
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Retention;
+import dev.cetera.config.Settings;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A member's settings, already syntactically validated. Immutable.
@@ -26,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// @param clustering how the member takes part in its cluster
 /// @param retention how much key history the leader keeps
 /// @param shrinking when the backend file shrinks automatically
+/// @param settings the flags that have no component here
 public record MemberConfig(
         String name,
         Path dataDir,
@@ -44,7 +49,8 @@ public record MemberConfig(
         long maxRequestBytes,
         Clustering clustering,
         Retention retention,
-        ShrinkPolicy shrinking) {
+        ShrinkPolicy shrinking,
+        Settings settings) {
     /// etcd's default, used when the quota is 0.
     static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
@@ -92,22 +98,28 @@ public record MemberConfig(
                 maxRequestBytes,
                 Clustering.DEFAULTS,
                 Retention.ALL,
-                ShrinkPolicy.NEVER);
+                ShrinkPolicy.NEVER,
+                Settings.DEFAULTS);
     }
 
     public MemberConfig withClustering(Clustering other) {
-        return with(other, retention, shrinking);
+        return with(other, retention, shrinking, settings);
     }
 
     public MemberConfig withRetention(Retention other) {
-        return with(clustering, other, shrinking);
+        return with(clustering, other, shrinking, settings);
     }
 
     public MemberConfig withShrinking(ShrinkPolicy other) {
-        return with(clustering, retention, other);
+        return with(clustering, retention, other, settings);
     }
 
-    private MemberConfig with(Clustering newClustering, Retention newRetention, ShrinkPolicy newShrinking) {
+    public MemberConfig withSettings(Settings other) {
+        return with(clustering, retention, shrinking, other);
+    }
+
+    private MemberConfig with(
+            Clustering newClustering, Retention newRetention, ShrinkPolicy newShrinking, Settings newSettings) {
         return new MemberConfig(
                 name,
                 dataDir,
@@ -126,7 +138,13 @@ public record MemberConfig(
                 maxRequestBytes,
                 newClustering,
                 newRetention,
-                newShrinking);
+                newShrinking,
+                newSettings);
+    }
+
+    /// Returns the release of a cluster that this member bootstraps.
+    public Version initialRelease() {
+        return Objects.requireNonNull(Releases.named(settings.text("initial-cluster-release")));
     }
 
     public Path memberDir() {

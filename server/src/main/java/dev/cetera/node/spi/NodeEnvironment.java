@@ -4,6 +4,8 @@ import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.token.TokenProvider;
+import dev.cetera.version.PresentedRelease;
+import dev.cetera.version.Releases;
 import dev.cetera.wal.WalOptions;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
@@ -19,6 +21,7 @@ public final class NodeEnvironment {
     private final long seed;
     private final Consumer<Throwable> fatal;
 
+    private PresentedRelease release = new PresentedRelease(Releases.DEFAULT);
     private WalOptions walOptions = WalOptions.DEFAULTS;
     private LogLimits logLimits = LogLimits.DEFAULTS;
     private NodeLimits nodeLimits = NodeLimits.DEFAULTS;
@@ -54,6 +57,7 @@ public final class NodeEnvironment {
 
     private NodeEnvironment with(Consumer<NodeEnvironment> change) {
         var other = new NodeEnvironment(time, transport, peerClient, seed, fatal);
+        other.release = release;
         other.walOptions = walOptions;
         other.logLimits = logLimits;
         other.nodeLimits = nodeLimits;
@@ -67,6 +71,11 @@ public final class NodeEnvironment {
         other.removed = removed;
         change.accept(other);
         return other;
+    }
+
+    /// Sets where the member keeps the release that it presents. It is exact from the end of the bootstrap on.
+    public NodeEnvironment withRelease(PresentedRelease presented) {
+        return with(other -> other.release = presented);
     }
 
     /// Sets how the WAL is split into segments.
@@ -126,6 +135,10 @@ public final class NodeEnvironment {
     /// gracefully.
     public NodeEnvironment withRemoved(Runnable told) {
         return with(other -> other.removed = told);
+    }
+
+    public PresentedRelease release() {
+        return release;
     }
 
     public TimeSource time() {

@@ -1,5 +1,6 @@
 package dev.cetera.node.task;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
@@ -7,17 +8,24 @@ import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.Status;
+import dev.cetera.version.Feature;
+import dev.cetera.version.PresentedRelease;
+import dev.cetera.version.Releases;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Proposes this member's name and client URLs at every start, and retries until they are applied. The member may then
 /// serve clients, because it has applied everything committed earlier. A new cluster agrees on its version first,
 /// because that determines which requests are allowed.
 ///
-/// Thread-safe: uses atomics.
+/// From then on the member presents the release of its cluster.
+///
+/// Thread-safe.
 final class AttributePublisher {
     private static final Log LOG = Log.of("etcdserver");
 
@@ -28,6 +36,8 @@ final class AttributePublisher {
     private final Supplier<Status> status;
     private final Supplier<Membership> members;
     private final Proposer proposer;
+    private final Consumer<Callback<Long>> linearize;
+    private final PresentedRelease release;
     private final Runnable published;
     private final RetryGuard retryGuard = new RetryGuard();
 
@@ -35,6 +45,12 @@ final class AttributePublisher {
     private final AtomicLong requestId = new AtomicLong();
 
     private volatile boolean known;
+
+    /// Whether this member has applied everything that was committed at some moment after its start.
+    private volatile boolean caughtUp;
+
+    /// Whether an attempt may have reached the log.
+    private volatile boolean proposed;
 
     /// @param published told once
     AttributePublisher(
@@ -45,6 +61,8 @@ final class AttributePublisher {
             Supplier<Status> status,
             Supplier<Membership> members,
             Proposer proposer,
+            Consumer<Callback<Long>> linearize,
+            PresentedRelease release,
             Runnable published) {
         this.config = config;
         this.memberId = memberId;
@@ -53,6 +71,8 @@ final class AttributePublisher {
         this.status = status;
         this.members = members;
         this.proposer = proposer;
+        this.linearize = linearize;
+        this.release = release;
         this.published = published;
     }
 
@@ -63,7 +83,47 @@ final class AttributePublisher {
                 || !retryGuard.begin(time.nanos(), config.requestTimeoutNanos())) {
             return;
         }
+        if (caughtUp || !Feature.CATCH_UP_BEFORE_PUBLISHING.in(release.get())) {
+            publish();
+            return;
+        }
+        linearize.accept(attempt(() -> {
+            caughtUp = true;
+            followCluster();
+            publish();
+        }));
+    }
+
+    /// Presents the release of the cluster version, once that is current. While a member replays or catches up, it
+    /// passes versions that the cluster left long ago; a leader that saw one could lower the cluster to it.
+    synchronized void followCluster() {
+        if (caughtUp) {
+            release.set(Releases.presenting(members.get().version(), release.get()));
+        }
+    }
+
+    /// The next sweep repeats an attempt that has failed.
+    private <T> Callback<T> attempt(Runnable onSuccess) {
+        return new Callback<>() {
+            @Override
+            public void done(T result) {
+                onSuccess.run();
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                retryGuard.end();
+            }
+        };
+    }
+
+    private void publish() {
         var attributes = new Member.Attributes(config.name(), config.clientUrls());
+        proposed = true;
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(release.get())) {
+            proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::known));
+            return;
+        }
         proposer.legacy(id -> {
             requestId.set(id);
             return Members.publish(id, memberId, attributes);
@@ -80,7 +140,7 @@ final class AttributePublisher {
     /// The membership came as a whole, perhaps with what this member has published in it.
     void loaded(Membership members) {
         var self = members.member(memberId);
-        if (requestId.get() != 0
+        if (proposed
                 && self != null
                 && self.attributes().equals(new Member.Attributes(config.name(), config.clientUrls()))) {
             requestId.set(0);
@@ -91,6 +151,8 @@ final class AttributePublisher {
     private void known() {
         if (!known) {
             known = true;
+            caughtUp = true;
+            followCluster();
             LOG.info("published {Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls())
                     + "]} to cluster " + MemberId.text(clusterId));
             PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));

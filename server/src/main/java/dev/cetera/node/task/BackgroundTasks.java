@@ -55,8 +55,25 @@ public final class BackgroundTasks {
         this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.meters());
         this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer);
         this.attributePublisher = new AttributePublisher(
-                config, memberId, clusterId, time, status, machine.members()::now, proposer, around.published());
-        this.versions = new VersionMonitor(memberId, machine.members(), around.peers(), time, status, proposer);
+                config,
+                memberId,
+                clusterId,
+                time,
+                status,
+                machine.members()::now,
+                proposer,
+                linearize,
+                around.release(),
+                around.published());
+        this.versions = new VersionMonitor(
+                memberId,
+                machine.members(),
+                around.peers(),
+                time,
+                status,
+                proposer,
+                around.release(),
+                config.settings().duration("downgrade-check-time").toNanos());
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
     }
 
@@ -126,6 +143,12 @@ public final class BackgroundTasks {
     /// A request of the v2 API was applied; members' attributes and the cluster's version come that way.
     public void legacyApplied(long requestId) {
         attributePublisher.applied(requestId);
+        clusterChanged();
+    }
+
+    /// Member attributes, the cluster version or the downgrade may have changed.
+    public void clusterChanged() {
+        attributePublisher.followCluster();
         attributePublisher.unlessKnown();
         versions.check();
     }
@@ -133,6 +156,7 @@ public final class BackgroundTasks {
     /// The membership came as a whole, by a snapshot.
     public void membersLoaded(Membership members) {
         attributePublisher.loaded(members);
+        attributePublisher.followCluster();
     }
 
     public void close() {

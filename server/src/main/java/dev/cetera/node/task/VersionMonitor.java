@@ -6,11 +6,14 @@ import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
@@ -20,10 +23,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Polls all members' versions on the leader and raises the cluster version to the lowest of them. It never lowers the
-/// version, because members may have used the features that it enables.
+/// Makes the leader request every member's release, and propose the cluster version that [VersionPolicy] derives from
+/// them. It also ends a downgrade once all members run its target.
 ///
-/// Thread-safe: an atomic flag allows one polling round at a time.
+/// Cetera members present the cluster's own version, so a cluster that has one never rises beyond it.
+///
+/// Thread-safe: an atomic admits one round of requests at a time.
 final class VersionMonitor {
     /// Between two rounds. Members close a connection that is idle for 5 s, and the next round is to find it
     /// open.
@@ -41,6 +46,8 @@ final class VersionMonitor {
     private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
+    private final Supplier<Version> presented;
+    private final long downgradeCheckNanos;
 
     private final AtomicBoolean asking = new AtomicBoolean();
 
@@ -51,6 +58,7 @@ final class VersionMonitor {
     private final AtomicBoolean again = new AtomicBoolean();
 
     private volatile long lastNanos;
+    private volatile long nextDowngradeCheckNanos;
 
     /// The membership that the last round was about.
     private volatile @Nullable Membership asked;
@@ -61,13 +69,18 @@ final class VersionMonitor {
             PeerClient peerClient,
             TimeSource time,
             Supplier<Status> status,
-            Proposer proposer) {
+            Proposer proposer,
+            Supplier<Version> presented,
+            long downgradeCheckNanos) {
         this.memberId = memberId;
         this.members = members;
         this.peerClient = peerClient;
         this.time = time;
         this.status = status;
         this.proposer = proposer;
+        this.presented = presented;
+        this.downgradeCheckNanos = downgradeCheckNanos;
+        this.nextDowngradeCheckNanos = time.nanos();
         this.lastNanos = time.nanos() - ROUND_NANOS;
     }
 
@@ -79,14 +92,20 @@ final class VersionMonitor {
                 && open.compareAndSet(true, false)) {
             decided(null);
         }
-        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(asked) && mayRise())) {
+        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(asked) && mayChange())) {
             round();
         }
     }
 
-    private boolean mayRise() {
+    private Version ownRelease() {
+        return Releases.presenting(members.now().version(), presented.get());
+    }
+
+    private boolean mayChange() {
         var version = members.now().version();
-        return version == null || VersionPolicy.isUpgrade(version, Version.CURRENT.withoutPatch());
+        return version == null
+                || members.now().downgradeTarget() != null
+                || VersionPolicy.isUpgrade(version, ownRelease().withoutPatch());
     }
 
     /// A new leader decides at once.
@@ -110,10 +129,11 @@ final class VersionMonitor {
         }
         var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
-                    var decision =
-                            decide(answers.stream().map(CompletableFuture::join).toList(), Version.CURRENT);
+                    var releases = answers.stream().map(CompletableFuture::join).toList();
+                    var decision = decide(releases, ownRelease());
                     if (open.compareAndSet(true, false)) {
                         decided(decision);
+                        endDowngradeIfComplete(releases);
                     }
                 })
                 .whenComplete((_, _) -> {
@@ -131,7 +151,8 @@ final class VersionMonitor {
 
     private CompletableFuture<Release> release(Member member) {
         if (member.id() == memberId) {
-            return CompletableFuture.completedFuture(new Release(memberId, Version.CURRENT.text()));
+            return CompletableFuture.completedFuture(
+                    new Release(memberId, ownRelease().text()));
         }
         return peerClient.versions(member).handle((versions, failed) -> {
             if (versions != null) {
@@ -177,13 +198,44 @@ final class VersionMonitor {
             var first = decision == null ? VersionPolicy.MIN_CLUSTER : decision;
             LOG.info("setting up the initial cluster version to " + first.shortText());
             propose(first);
-        } else if (decision != null && VersionPolicy.isUpgrade(current, decision)) {
-            LOG.info("updating the cluster version from " + current.shortText() + " to " + decision.shortText());
-            propose(decision);
+            return;
+        }
+        var next = decision == null
+                ? null
+                : VersionPolicy.next(current, decision, members.now().downgradeTarget());
+        if (next != null) {
+            LOG.info("updating the cluster version from " + current.shortText() + " to " + next.shortText());
+            propose(next);
         }
     }
 
+    /// The entry must suit the members of both the old and the new version.
     private void propose(Version version) {
-        proposer.legacy(id -> Members.setVersion(id, version));
+        var known = version.equals(VersionPolicy.MIN_CLUSTER) ? ownRelease() : version;
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(VersionPolicy.later(members.now().version(), known))) {
+            proposer.proposeInternal(Members.setVersionV3(version), Callback.ignoring());
+        } else {
+            proposer.legacy(id -> Members.setVersion(id, version));
+        }
+    }
+
+    private void endDowngradeIfComplete(List<Release> releases) {
+        var target = members.now().downgradeTarget();
+        if (target == null
+                || downgradeCheckNanos <= 0
+                || time.nanos() - nextDowngradeCheckNanos < 0
+                || status.get().role() != Role.LEADER) {
+            return;
+        }
+        if (releases.stream().allMatch(release -> runs(release, target))) {
+            nextDowngradeCheckNanos = time.nanos() + downgradeCheckNanos;
+            LOG.info("the cluster has been downgraded to " + target.shortText());
+            proposer.proposeInternal(Members.setDowngrade(null), Callback.ignoring());
+        }
+    }
+
+    private static boolean runs(Release release, Version target) {
+        var version = release.text() == null ? null : Version.parse(release.text());
+        return version != null && version.withoutPatch().equals(target);
     }
 }

@@ -58,6 +58,8 @@ public final class PeerEndpoints {
                 pages::hashKv,
                 PROMOTE,
                 pages::promote,
+                "/downgrade/enabled",
+                pages::downgradeEnabled,
                 "/leases",
                 pages::renew,
                 "/leases/internal",
@@ -122,6 +124,27 @@ public final class PeerEndpoints {
             throw new NumberFormatException(text);
         }
         return Long.parseUnsignedLong(text);
+    }
+
+    /// A joining etcd asks this to learn which cluster versions it may accept.
+    private void downgradeEnabled(Request request, Consumer<Response> reply) {
+        if (!request.method().equals("GET")) {
+            reply.accept(Response.notAllowed("GET"));
+            return;
+        }
+        node.linearize(new Callback<>() {
+            @Override
+            public void done(Long revision) {
+                reply.accept(Response.of(200, "text/plain", String.valueOf(node.isDowngrading()))
+                        .with(CLUSTER_ID, clusterId()));
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                reply.accept(Response.error(500, "failed linearized read: " + why.text())
+                        .with(CLUSTER_ID, clusterId()));
+            }
+        });
     }
 
     // ---- leases ----

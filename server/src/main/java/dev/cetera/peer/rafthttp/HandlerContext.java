@@ -56,7 +56,7 @@ final class HandlerContext {
             return new Check.Garbage();
         }
         var name = headers.get(RequestFactory.SERVER_FROM, "");
-        var release = Version.CURRENT;
+        var release = around.options().release().get();
         var versions = ": remote[" + name + "]=" + headers.get(RequestFactory.SERVER_VERSION, "2.0.0") + ", local="
                 + release.text();
         if (!Feature.PEER_PROTOCOL.in(server)) {

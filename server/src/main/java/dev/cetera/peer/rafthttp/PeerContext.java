@@ -28,7 +28,11 @@ record PeerContext(
     }
 
     RequestFactory requests() {
-        return new RequestFactory(inbound.memberId(), inbound.clusterId(), peerUrls());
+        return new RequestFactory(
+                inbound.memberId(),
+                inbound.clusterId(),
+                peerUrls(),
+                options.release().get());
     }
 
     /// By which whoever doesn't know this member yet answers it: those that the cluster has, once it is known to

@@ -1,7 +1,10 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// The settings of the transport. Immutable.
 ///
@@ -19,7 +22,8 @@ public record PeerOptions(
         long retryNanos,
         long probeNanos,
         int postedBytes,
-        long queuedBytes) {
+        long queuedBytes,
+        Supplier<Version> release) {
     public PeerOptions {
         advertised = List.copyOf(advertised);
     }
@@ -33,18 +37,27 @@ public record PeerOptions(
                 TimeUnit.MILLISECONDS.toNanos(100),
                 TimeUnit.SECONDS.toNanos(4),
                 64 << 20,
-                Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8));
+                Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
+                () -> Releases.DEFAULT);
+    }
+
+    /// Sets the release that this member names in its headers.
+    public PeerOptions withRelease(Supplier<Version> presented) {
+        return new PeerOptions(
+                advertised, dialNanos, silenceNanos, retryNanos, probeNanos, postedBytes, queuedBytes, presented);
     }
 
     PeerOptions withSilenceNanos(long nanos) {
-        return new PeerOptions(advertised, dialNanos, nanos, retryNanos, probeNanos, postedBytes, queuedBytes);
+        return new PeerOptions(advertised, dialNanos, nanos, retryNanos, probeNanos, postedBytes, queuedBytes, release);
     }
 
     PeerOptions withPostedBytes(int bytes) {
-        return new PeerOptions(advertised, dialNanos, silenceNanos, retryNanos, probeNanos, bytes, queuedBytes);
+        return new PeerOptions(
+                advertised, dialNanos, silenceNanos, retryNanos, probeNanos, bytes, queuedBytes, release);
     }
 
     PeerOptions withQueuedBytes(long bytes) {
-        return new PeerOptions(advertised, dialNanos, silenceNanos, retryNanos, probeNanos, postedBytes, bytes);
+        return new PeerOptions(
+                advertised, dialNanos, silenceNanos, retryNanos, probeNanos, postedBytes, bytes, release);
     }
 }

@@ -61,7 +61,7 @@ final class RequestDispatcher {
         if (!request.method().equals(HttpMethod.GET)) {
             return responder.refuse(405, "Method Not Allowed", "GET");
         }
-        responder.sayVersion();
+        responder.sayVersion(around.options().release().get());
         responder.sayCluster(around.inbound().clusterId());
         switch (context.check(request.headers(), around)) {
             case Check.Garbage _ -> {

@@ -17,7 +17,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import java.util.List;
 
 /// Builds the requests of the peer protocol, with the headers that identify the sender. Immutable.
-record RequestFactory(long memberId, long clusterId, List<String> advertised) {
+record RequestFactory(long memberId, long clusterId, List<String> advertised, Version release) {
     static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
     static final String SERVER_FROM = "X-Server-From";
     static final String SERVER_VERSION = "X-Server-Version";
@@ -67,6 +67,6 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised) {
                 .set(MIN_CLUSTER_VERSION, VersionPolicy.MIN_CLUSTER.text())
                 .set(PEER_URLS, String.join(",", advertised))
                 .set(SERVER_FROM, Long.toHexString(memberId))
-                .set(SERVER_VERSION, Version.CURRENT.text());
+                .set(SERVER_VERSION, release.text());
     }
 }

@@ -42,7 +42,7 @@ final class Responder {
     private boolean answered;
     private int unwanted;
     private @Nullable String clusterId;
-    private boolean saysVersion;
+    private @Nullable Version release;
 
     /// @param over called when the request has ended and was answered
     Responder(ChannelHandlerContext ctx, HttpRequest request, Runnable over) {
@@ -63,8 +63,8 @@ final class Responder {
     }
 
     /// From now on answers say which release this member runs.
-    void sayVersion() {
-        saysVersion = true;
+    void sayVersion(Version presented) {
+        release = presented;
     }
 
     void requestEnded() {
@@ -157,8 +157,8 @@ final class Responder {
         if (clusterId != null) {
             headers.set(RequestFactory.CLUSTER_ID, clusterId);
         }
-        if (saysVersion) {
-            headers.set(RequestFactory.SERVER_VERSION, Version.CURRENT.text());
+        if (release != null) {
+            headers.set(RequestFactory.SERVER_VERSION, release.text());
         }
         return headers.set(HttpHeaderNames.DATE, DATE.format(Instant.now()));
     }

@@ -50,6 +50,7 @@ enum AuthPolicy {
             entry("Maintenance/HashKV", RAW),
             entry("Maintenance/Snapshot", RAW),
             entry("Maintenance/MoveLeader", WHEN_ON),
+            entry("Maintenance/Downgrade", WHEN_ON),
             entry("Auth/AuthEnable", ALWAYS),
             entry("Auth/AuthDisable", ALWAYS),
             entry("Auth/Authenticate", NEVER),

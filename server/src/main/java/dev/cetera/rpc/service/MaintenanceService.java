@@ -5,6 +5,8 @@ import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.DefragmentResponse;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.HashRequest;
@@ -22,7 +24,6 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
-import dev.cetera.version.Version;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.Executor;
 
@@ -53,6 +54,7 @@ final class MaintenanceService {
                         .unary(MaintenanceGrpc.getHashMethod(), HashRequest.parser(), this::hash)
                         .unary(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.parser(), this::hashKv)
                         .unary(MaintenanceGrpc.getMoveLeaderMethod(), MoveLeaderRequest.parser(), this::moveLeader)
+                        .unary(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade)
                         .stream(
                                 MaintenanceGrpc.getSnapshotMethod(),
                                 new SnapshotStream(node, snapshotDurations, senders, limits.readMillis()))
@@ -71,8 +73,18 @@ final class MaintenanceService {
                 callback,
                 done -> done.toBuilder()
                         .setHeader(headers.complete(done.getHeader()))
-                        .setVersion(Version.CURRENT.text())
+                        .setVersion(node.release().text())
                         .build()));
+    }
+
+    private void downgrade(Node node, DowngradeRequest request, Callback<DowngradeResponse> callback) {
+        node.downgrade(
+                request,
+                new MappingCallback<>(
+                        callback,
+                        done -> done.toBuilder()
+                                .setHeader(headers.complete(done.getHeader()))
+                                .build()));
     }
 
     private void defragment(Node node, DefragmentRequest request, Callback<DefragmentResponse> callback) {

@@ -212,7 +212,7 @@ class BootstrapInClusterTest {
     void nobodyJoinsAClusterOfANewerVersion() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var joins = newcomer(cluster, THREE + ",d=http://d:2380");
-            cluster.clusterVersion = "3.4.0";
+            cluster.clusterVersion = "3.8.0";
             assertThatThrownBy(joins::start)
                     .isInstanceOf(StartException.class)
                     .hasMessage("incompatible with current running cluster");
@@ -329,7 +329,7 @@ class BootstrapInClusterTest {
                 new dev.cetera.raft.Entry(1, 4, EntryType.NORMAL, new byte[] {2}));
         var before = new RecoveredState(new HardState(1, 5, 1), dev.cetera.raft.SnapshotMeta.NONE, entries, 0);
 
-        var forced = ForceNewCluster.force(5, before, 0, new V2Store());
+        var forced = ForceNewCluster.force(5, before, 0, new Members(new V2Store()), 0);
 
         assertThat(forced.recovered().entries()).hasSize(4).startsWith(entries.get(0), entries.get(1), entries.get(2));
         assertThat(forced.appended()).containsExactly(change(4, Members.remove(0, 3)));
@@ -403,7 +403,7 @@ class BootstrapInClusterTest {
         entries.add(new dev.cetera.raft.Entry(4, 5, EntryType.NORMAL, new byte[] {2}));
         var before = new RecoveredState(new HardState(4, 3, 4), dev.cetera.raft.SnapshotMeta.NONE, entries, 0);
 
-        var forced = ForceNewCluster.force(5, before, 0, new V2Store());
+        var forced = ForceNewCluster.force(5, before, 0, new Members(new V2Store()), 0);
 
         assertThat(forced.appended())
                 .hasSize(2)
@@ -414,7 +414,7 @@ class BootstrapInClusterTest {
         assertThat(forced.recovered().entries().get(4).index()).isEqualTo(5);
         assertThat(forced.recovered().hardState()).isEqualTo(new HardState(4, 3, 6));
 
-        var stranger = ForceNewCluster.force(9, before, 0, new V2Store());
+        var stranger = ForceNewCluster.force(9, before, 0, new Members(new V2Store()), 0);
         var added = RaftCodec.decodeConfChange(stranger.appended().getLast().data());
         assertThat(added).isEqualTo(Members.add(0, Member.of(9, List.of("http://localhost:2380"), "")));
     }

@@ -517,14 +517,14 @@ class BootstrapTest {
         legacy.recover(newest.data());
         var members = new Members(legacy);
         members.load();
-        members.apply(Members.setVersion(1, new Version(3, 4, 0)));
+        members.apply(Members.setVersion(1, new Version(3, 8, 0)));
         snapshots.save(new Snapshot(newest.meta(), legacy.save()));
         var before = files(disk);
 
         assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
                 .isInstanceOf(IncompatibleVersionException.class)
-                .hasMessage("cluster cannot be downgraded (current version: 3.3.27 is lower than determined cluster"
-                        + " version: 3.4).");
+                .hasMessage("cluster cannot be downgraded (current version: 3.7.1 is lower than determined cluster"
+                        + " version: 3.8).");
         assertThat(files(disk)).isEqualTo(before);
     }
 }

@@ -80,7 +80,8 @@ class MemberRuntimeTest {
                 1_500_000,
                 clustering,
                 from.retention(),
-                from.shrinking());
+                from.shrinking(),
+                from.settings());
         var around = NodeEnvironment.of(TimeSource.system(), RaftTransport.NONE, peerClient, 1, fatal::complete);
         var member = MemberRuntime.start(disk, config, _ -> {}, around);
         member.published().get(60, TimeUnit.SECONDS);

@@ -1,0 +1,47 @@
+package dev.cetera.version;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The etcd releases that this program can present: the last patch of each minor version from 3.3 to 3.7.
+public final class Releases {
+    /// In ascending order.
+    public static final List<Version> ALL = List.of(
+            new Version(3, 3, 27),
+            new Version(3, 4, 45),
+            new Version(3, 5, 33),
+            new Version(3, 6, 14),
+            new Version(3, 7, 1));
+
+    /// The release of a new cluster unless another is requested, and of members of older clusters.
+    public static final Version DEFAULT = ALL.get(0);
+
+    public static final Version NEWEST = ALL.get(ALL.size() - 1);
+
+    private Releases() {}
+
+    /// The release that a member presents at a cluster version.
+    ///
+    /// @param undecided the result while the cluster has no version, or only the provisional one
+    public static Version presenting(@Nullable Version cluster, Version undecided) {
+        if (cluster == null || cluster.equals(VersionPolicy.MIN_CLUSTER)) {
+            return undecided;
+        }
+        return ALL.stream()
+                .filter(release -> !release.isBefore(cluster.withoutPatch()))
+                .findFirst()
+                .orElse(NEWEST);
+    }
+
+    /// Looks up a release by its minor version, such as `3.6`, or by the name `latest`.
+    ///
+    /// @return null if there is none
+    public static @Nullable Version named(String name) {
+        return name.equals("latest")
+                ? NEWEST
+                : ALL.stream()
+                        .filter(release -> release.shortText().equals(name))
+                        .findFirst()
+                        .orElse(null);
+    }
+}

@@ -1,0 +1,111 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Membership;
+import dev.cetera.logs.Log;
+import dev.cetera.node.StartException;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.RecoveredState;
+import dev.cetera.raftpb.MalformedException;
+import dev.cetera.raftpb.RaftCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Set;
+
+/// Checks the backend's member buckets against raft's own records before a member of a 3.6 or later cluster starts
+/// from them.
+///
+/// Older etcd releases left stale rows there. etcd 3.6 keeps such a member out of raft while 3.7 lets it vote, so the
+/// members of one cluster would count different quorums. Only one disagreement has a safe resolution: a voter never
+/// becomes a learner, so a learner row of a voter is a promotion that was not written.
+final class BackendMembership {
+    private static final Log LOG = Log.of("etcdserver/membership");
+
+    private final ConfState snapshot;
+    private final Set<Long> addedVoters = new HashSet<>();
+    private final Set<Long> addedLearners = new HashSet<>();
+    private final Set<Long> removed = new HashSet<>();
+
+    private BackendMembership(ConfState snapshot) {
+        this.snapshot = snapshot;
+    }
+
+    /// Returns the membership to start from.
+    ///
+    /// @param stored the member buckets, as of `index`
+    /// @throws StartException if the records disagree
+    static Membership verify(Membership stored, long index, RecoveredState log) throws IOException {
+        if (ForceNewCluster.lastIndex(log) < index) {
+            return stored; // the WAL lacks entries that may explain any difference
+        }
+        var check = new BackendMembership(log.snapshot().conf());
+        for (var entry : log.entries()) {
+            if (entry.index() <= index && entry.type() == EntryType.CONF_CHANGE) {
+                check.note(entry);
+            }
+        }
+        return check.resolve(stored);
+    }
+
+    /// The log also holds changes that were refused, so these sets only bound what the configuration can be.
+    private void note(Entry entry) throws IOException {
+        ConfChange change;
+        try {
+            change = RaftCodec.decodeConfChange(entry.data());
+        } catch (MalformedException damaged) {
+            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), damaged);
+        }
+        switch (change.type()) {
+            case ADD_NODE -> addedVoters.add(change.nodeId());
+            case ADD_LEARNER -> addedLearners.add(change.nodeId());
+            case REMOVE_NODE -> removed.add(change.nodeId());
+            case UPDATE_NODE -> {}
+        }
+    }
+
+    private Membership resolve(Membership stored) throws StartException {
+        var members = new ArrayList<Member>();
+        for (var member : stored.members()) {
+            members.add(resolve(member, stored));
+        }
+        var known = new ArrayList<>(snapshot.voters());
+        known.addAll(snapshot.learners());
+        for (long id : known) {
+            if (stored.member(id) == null && !removed.contains(id)) {
+                throw disagree(id, "is in the raft configuration but not in the backend");
+            }
+        }
+        return stored.withMembers(members, stored.removed());
+    }
+
+    private Member resolve(Member member, Membership stored) throws StartException {
+        long id = member.id();
+        if (stored.isRemoved(id)) {
+            throw disagree(id, "is both a member and a removed member in the backend");
+        }
+        if (member.learner() && snapshot.voters().contains(id)) {
+            LOG.warning("member " + MemberId.text(id)
+                    + " is a voter, but the backend marks it as a learner; repairing the backend");
+            return member.asVoter();
+        }
+        boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
+        boolean mayLearn = snapshot.learners().contains(id) || addedLearners.contains(id);
+        if (!mayVote && !mayLearn) {
+            throw disagree(id, "is in the backend but not in the raft configuration");
+        }
+        if (!member.learner() && !mayVote) {
+            throw disagree(id, "is a voter in the backend but a learner in the raft configuration");
+        }
+        return member;
+    }
+
+    private static StartException disagree(long id, String how) {
+        return new StartException("the membership records disagree: member " + MemberId.text(id) + " " + how
+                + "; remove that member from the cluster with etcd, or replace this member with an empty one");
+    }
+}

@@ -1,0 +1,156 @@
+package dev.cetera.node.bootstrap;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cetera.apply.StoredCluster;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.MemberRows;
+import dev.cetera.cluster.Members;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.EntryType;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Determines the release that a member presents from its start until it has caught up with its cluster.
+///
+/// That is the newest cluster version in its files. A new member's files say nothing yet, or only what the cluster was
+/// long ago, so it records the release that it was created with in `member/initial-release`. The file is absent for the
+/// default release, and counts until the member has published itself in a cluster that has a version. etcd ignores it.
+///
+/// Immutable.
+public final class StartRelease {
+    /// Entries that set the cluster version are shorter than this; decoding all others would slow down a start.
+    private static final int MAX_VERSION_ENTRY_BYTES = 200;
+
+    private final Disk disk;
+    private final MemberConfig config;
+    private final Path file;
+
+    public StartRelease(Disk disk, MemberConfig config) {
+        this.disk = disk;
+        this.config = config;
+        this.file = config.memberDir().resolve("initial-release");
+    }
+
+    /// A quick estimate for the time before the data directory is open. It changes no file and never fails.
+    public Version estimate() {
+        try {
+            if (!Wal.exists(disk, config.logDir())) {
+                return config.initialRelease();
+            }
+            try (var backend = Snapshot.of(disk, config.backendFile())) {
+                return Releases.presenting(new StoredCluster(backend).version(), recorded());
+            }
+        } catch (IOException | RuntimeException reportedByBootstrap) {
+            return Releases.DEFAULT;
+        }
+    }
+
+    /// Records the release of a new member. Must be called before its WAL is created.
+    void record(Version release) throws IOException {
+        if (release.equals(Releases.DEFAULT)) {
+            if (disk.exists(file)) {
+                disk.delete(file);
+                disk.syncDirectory(config.memberDir());
+            }
+            return;
+        }
+        var temporary = file.resolveSibling("initial-release.tmp");
+        try (var out = disk.open(temporary, OpenMode.CREATE)) {
+            out.truncate(0);
+            out.write(ByteBuffer.wrap((release.shortText() + "\n").getBytes(UTF_8)), 0);
+            out.sync();
+        }
+        disk.rename(temporary, file);
+        disk.syncDirectory(config.memberDir());
+    }
+
+    /// The release of a member that restarts.
+    ///
+    /// @param loaded the cluster version of the membership that it starts from
+    /// @param entries the log after the snapshot
+    Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend)
+            throws IOException {
+        var version = lastVersion(entries, loaded);
+        if (version == null) {
+            // Restored from a backup. The cluster decides its version anew and overwrites the row.
+            try (var stored = backend.snapshot()) {
+                var restored = Releases.presenting(new StoredCluster(stored).version(), Releases.DEFAULT);
+                if (VersionPolicy.isUpgrade(recorded(), restored)) {
+                    record(restored);
+                }
+            }
+        }
+        var recorded = recorded();
+        var found = Releases.presenting(version, recorded);
+        return recorded.equals(Releases.DEFAULT) || hasPublished(memberId, backend)
+                ? found
+                : VersionPolicy.later(recorded, found);
+    }
+
+    private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise) {
+        for (var entry : entries.reversed()) {
+            var version = entry.type() == EntryType.NORMAL ? versionSetBy(entry.data()) : null;
+            if (version != null) {
+                return version;
+            }
+        }
+        return otherwise;
+    }
+
+    private static @Nullable Version versionSetBy(byte[] data) {
+        try {
+            return data.length < MAX_VERSION_ENTRY_BYTES && mentionsVersion(data)
+                    ? Members.versionSetBy(EntryPayload.decode(data))
+                    : null;
+        } catch (InvalidProtocolBufferException reportedWhenApplied) {
+            return null;
+        }
+    }
+
+    /// Whether the bytes contain `.0` after a digit, as every cluster version does.
+    private static boolean mentionsVersion(byte[] data) {
+        for (int i = 2; i < data.length; i++) {
+            if (data[i] == '0' && data[i - 1] == '.' && data[i - 2] >= '0' && data[i - 2] <= '9') {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasPublished(long memberId, Backend backend) throws IOException {
+        var row = backend.get(Bucket.MEMBERS, MemberId.text(memberId).getBytes(UTF_8));
+        return row != null && !MemberRows.readMember(row).clientUrls().isEmpty();
+    }
+
+    private Version recorded() throws IOException {
+        if (!disk.exists(file)) {
+            return Releases.DEFAULT;
+        }
+        var content = ByteBuffer.allocate(16);
+        try (var in = disk.open(file, OpenMode.READ)) {
+            var _ = in.read(content, 0);
+        }
+        var release = Releases.named(new String(content.array(), 0, content.position(), UTF_8).strip());
+        if (release == null) {
+            throw new IOException(file + " does not name a release from " + Releases.DEFAULT.shortText() + " to "
+                    + Releases.NEWEST.shortText());
+        }
+        return release;
+    }
+}

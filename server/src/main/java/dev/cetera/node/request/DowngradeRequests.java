@@ -1,0 +1,82 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeResponse;
+import dev.cetera.auth.Authorization;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import org.jspecify.annotations.Nullable;
+
+/// Handles etcd's Downgrade call. It only records the target; the leader then lowers the cluster version, and ends the
+/// downgrade when all members run the target. Thread-safe: stateless.
+final class DowngradeRequests {
+    private final Engine engine;
+    private final RaftRequests requests;
+
+    DowngradeRequests(Engine engine, RaftRequests requests) {
+        this.engine = engine;
+        this.requests = requests;
+    }
+
+    void downgrade(Authorizer authorizer, DowngradeRequest request, Callback<DowngradeResponse> callback) {
+        requests.enterUpToDate(authorizer, Authorization::root, callback, _ -> {
+            switch (request.getAction()) {
+                case VALIDATE, ENABLE -> enable(request, engine.membership(), callback);
+                case CANCEL -> cancel(engine.membership(), callback);
+                case UNRECOGNIZED -> callback.refused(Refusal.NOT_CAPABLE);
+            }
+        });
+    }
+
+    private void enable(DowngradeRequest request, Membership now, Callback<DowngradeResponse> callback) {
+        var version = now.version();
+        var target = parse(request.getVersion());
+        if (target == null) {
+            callback.refused(Refusal.WRONG_DOWNGRADE_VERSION_FORMAT);
+        } else if (version == null || !target.equals(VersionPolicy.previous(version))) {
+            callback.refused(Refusal.INVALID_DOWNGRADE_TARGET);
+        } else if (now.downgradeTarget() != null) {
+            callback.refused(Refusal.DOWNGRADE_IN_PROGRESS);
+        } else if (!Feature.DOWNGRADE.in(version)) {
+            callback.refused(Refusal.DOWNGRADE_NEEDS_NEWER_CLUSTER);
+        } else if (request.getAction() == DowngradeRequest.DowngradeAction.VALIDATE) {
+            callback.done(response(now));
+        } else {
+            propose(target, now, callback);
+        }
+    }
+
+    private void cancel(Membership now, Callback<DowngradeResponse> callback) {
+        if (now.downgradeTarget() != null) {
+            propose(null, now, callback);
+        } else if (Feature.DOWNGRADE.in(now.version())) {
+            callback.done(response(now));
+        } else {
+            callback.refused(Refusal.NO_INFLIGHT_DOWNGRADE);
+        }
+    }
+
+    private void propose(@Nullable Version target, Membership now, Callback<DowngradeResponse> callback) {
+        engine.proposer()
+                .proposeInternal(
+                        Members.setDowngrade(target), Callback.onTheWayTo(callback, _ -> callback.done(response(now))));
+    }
+
+    /// Accepts `3.5` and `3.5.x`.
+    private static @Nullable Version parse(String text) {
+        var version = Version.parse(text);
+        return version != null ? version.withoutPatch() : Version.parse(text + ".0");
+    }
+
+    private static DowngradeResponse response(Membership now) {
+        var version = now.version();
+        var text = version == null ? "" : Feature.DOWNGRADE.in(version) ? version.shortText() : version.text();
+        return DowngradeResponse.newBuilder().setVersion(text).build();
+    }
+}

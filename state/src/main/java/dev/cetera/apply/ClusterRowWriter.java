@@ -1,0 +1,107 @@
+package dev.cetera.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.cluster.BucketWrite;
+import dev.cetera.cluster.MemberRows;
+import dev.cetera.cluster.Membership;
+import dev.cetera.raft.ConfState;
+import dev.cetera.schema.Backend;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the backend's records of the cluster in the form that etcd of the cluster's version expects, so that the file
+/// can be handed to it after any commit. Confined to the applier.
+final class ClusterRowWriter {
+    private final Backend backend;
+
+    /// What the backend was last brought in line with; null if nothing yet.
+    private @Nullable Membership written;
+
+    private long writtenTerm;
+
+    ClusterRowWriter(Backend backend) {
+        this.backend = backend;
+    }
+
+    void write(BucketWrite row) {
+        backend.write(bucket(row), row.key(), row.value());
+    }
+
+    /// Brings the member buckets and the meta keys in line with the state after an entry. This costs two
+    /// comparisons unless the membership or the term has changed.
+    @SuppressWarnings("ReferenceEquality") // every change creates a new Membership
+    void sync(Membership now, long term) throws IOException {
+        if (now == written && term == writtenTerm) {
+            return;
+        }
+        written = now;
+        writtenTerm = term;
+        var version = now.version();
+        if (version == null || !Feature.MEMBER_BUCKET_REPAIR.in(version)) {
+            return;
+        }
+        repairMembers(now);
+        syncMeta(version, now.confState(), term);
+    }
+
+    private void repairMembers(Membership now) throws IOException {
+        var rows = MemberRows.all(now);
+        for (var bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
+            backend.forEach(bucket, (key, _) -> {
+                if (rows.stream().noneMatch(row -> bucket(row) == bucket && Arrays.equals(row.key(), key))) {
+                    backend.delete(bucket, key);
+                }
+            });
+        }
+        for (var row : rows) {
+            writeIfDifferent(bucket(row), row.key(), row.value());
+        }
+    }
+
+    private void syncMeta(Version version, ConfState conf, long term) throws IOException {
+        boolean raftKeys = Feature.RAFT_META_KEYS.in(version);
+        writeIfDifferent(
+                Bucket.META,
+                MetaKey.TERM.bytes(),
+                raftKeys ? ByteBuffer.allocate(Long.BYTES).putLong(term).array() : null);
+        writeIfDifferent(
+                Bucket.META, MetaKey.CONF_STATE.bytes(), raftKeys ? json(conf).getBytes(UTF_8) : null);
+        writeIfDifferent(
+                Bucket.META,
+                MetaKey.STORAGE_VERSION.bytes(),
+                Feature.STORAGE_VERSION.in(version) ? version.text().getBytes(UTF_8) : null);
+    }
+
+    private void writeIfDifferent(Bucket bucket, byte[] key, byte @Nullable [] value) throws IOException {
+        if (!Arrays.equals(backend.get(bucket, key), value)) {
+            backend.write(bucket, key, value);
+        }
+    }
+
+    private static String json(ConfState conf) {
+        return "{" + field("voters", conf.voters()) + field("learners", conf.learners()) + "\"auto_leave\":false}";
+    }
+
+    private static String field(String name, List<Long> ids) {
+        return ids.isEmpty()
+                ? ""
+                : ids.stream().map(Long::toUnsignedString).collect(Collectors.joining(",", "\"" + name + "\":[", "],"));
+    }
+
+    private static Bucket bucket(BucketWrite row) {
+        return switch (row.table()) {
+            case MEMBERS -> Bucket.MEMBERS;
+            case MEMBERS_REMOVED -> Bucket.MEMBERS_REMOVED;
+            case CLUSTER -> Bucket.CLUSTER;
+        };
+    }
+}

@@ -1,0 +1,96 @@
+package dev.cetera.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberRows;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
+import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Snapshot;
+import dev.cetera.v2.V2FormatException;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import org.jspecify.annotations.Nullable;
+
+/// Reads what a backend file records about its cluster, as of its consistent index. Valid while the file is open.
+public final class StoredCluster {
+    private final Snapshot file;
+
+    public StoredCluster(Snapshot file) {
+        this.file = file;
+    }
+
+    /// The cluster version; null if the file has none.
+    public @Nullable Version version() throws IOException {
+        return version(get(Bucket.CLUSTER, MemberRows.VERSION_KEY.getBytes(UTF_8)));
+    }
+
+    /// Null if the file has none, as before etcd 3.6.
+    public @Nullable Version storageVersion() throws IOException {
+        return version(get(Bucket.META, MetaKey.STORAGE_VERSION.bytes()));
+    }
+
+    /// Whether the member buckets, and not the v2 store, are the source of truth.
+    public boolean isAuthoritative() throws IOException {
+        return Feature.BACKEND_MEMBERSHIP.in(version());
+    }
+
+    /// Null unless a downgrade is enabled.
+    public @Nullable Version downgradeTarget() throws IOException {
+        var row = get(Bucket.CLUSTER, MemberRows.DOWNGRADE_KEY.getBytes(UTF_8));
+        return row == null ? null : MemberRows.readDowngradeTarget(row);
+    }
+
+    /// The contents of the member buckets.
+    ///
+    /// @throws V2FormatException if a row cannot be decoded
+    public Membership membership() throws IOException {
+        var members = new ArrayList<Member>();
+        var cursor = file.cursor(Bucket.MEMBERS);
+        for (var more = cursor.first(); more; more = cursor.next()) {
+            var member = MemberRows.readMember(cursor.value());
+            if (member.id() != MemberRows.readId(cursor.key())
+                    || members.stream().anyMatch(other -> other.id() == member.id())) {
+                throw new V2FormatException(
+                        "the row of member " + new String(cursor.key(), UTF_8) + " describes another member");
+            }
+            members.add(member);
+        }
+        members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
+        var removed = new HashSet<Long>();
+        cursor = file.cursor(Bucket.MEMBERS_REMOVED);
+        for (var more = cursor.first(); more; more = cursor.next()) {
+            removed.add(MemberRows.readId(cursor.key()));
+        }
+        return new Membership(members, removed, version(), downgradeTarget());
+    }
+
+    /// The raft snapshot that describes exactly this file; null unless the file [is authoritative][#isAuthoritative].
+    /// etcd 3.7 takes its configuration from the message and skips the membership changes that the file contains,
+    /// so the two must be of the same index.
+    public dev.cetera.raft.@Nullable Snapshot raftSnapshot() throws IOException {
+        var term = get(Bucket.META, MetaKey.TERM.bytes());
+        if (!isAuthoritative() || term == null || term.length != Long.BYTES) {
+            return null;
+        }
+        var membership = membership();
+        var meta =
+                new SnapshotMeta(file.consistentIndex(), ByteBuffer.wrap(term).getLong(), membership.confState());
+        return new dev.cetera.raft.Snapshot(meta, Members.toV2Store(membership));
+    }
+
+    private byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
+        return file.has(bucket) ? file.get(bucket, key) : null;
+    }
+
+    private static @Nullable Version version(byte @Nullable [] text) {
+        return text == null ? null : Version.parse(new String(text, UTF_8));
+    }
+}
