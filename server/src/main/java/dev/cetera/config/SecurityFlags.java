@@ -73,7 +73,12 @@ final class SecurityFlags {
         }
         flags.add(flag("client-crl-file", STRING, "", SERVED, "Path to the revocation list for client certificates."));
         flags.add(flag("peer-crl-file", STRING, "", SERVED, "Path to the revocation list for peer certificates."));
-        flags.add(flag("peer-cert-allowed-cn", LIST, "", SERVED, "Common name required in peer certificates."));
+        flags.add(flag(
+                "peer-cert-allowed-cn",
+                LIST,
+                "",
+                SERVED,
+                "Comma-separated common names, one of which a peer certificate must have."));
         flags.add(flag(
                 "peer-skip-client-san-verification",
                 BOOL,

@@ -128,6 +128,10 @@ public final class Cetera implements AutoCloseable {
     private void open(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal) throws IOException {
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
         var listeners = new Listeners(config, eventLoops);
+        var source = listeners.source();
+        if (source != null) {
+            eventLoops.dialFrom(source);
+        }
         var dialing = listeners.dialing();
         var messages = new PeerTransport(
                 eventLoops, dialing, peerOptions(), new PrometheusTransportMetrics(metrics.peers), TimeSource.system());
@@ -228,7 +232,10 @@ public final class Cetera implements AutoCloseable {
         var advertised =
                 config.addresses().advertisePeer().stream().map(Url::toString).toList();
         return PeerOptions.of(advertised, config.raft().electionMillis() * 1_000_000)
-                .withRelease(release);
+                .withRelease(release)
+                .withTimeouts(
+                        config.settings().duration("raft-read-timeout"),
+                        config.settings().duration("raft-write-timeout"));
     }
 
     /// 0 until the member knows.
@@ -280,7 +287,9 @@ public final class Cetera implements AutoCloseable {
     /// What stands before the pages of the client port.
     private List<ChannelHandler> front(Gateway gateway) {
         var handlers = new ArrayList<>(CorsAndHostFilter.guards(config.web()));
-        handlers.add(gateway.newHandler());
+        if (config.settings().bool("enable-grpc-gateway")) {
+            handlers.add(gateway.newHandler());
+        }
         return handlers;
     }
 
@@ -359,7 +368,8 @@ public final class Cetera implements AutoCloseable {
         return serving;
     }
 
-    /// Returns the addresses on which clients are served, in the order of the listen URLs.
+    /// Returns the addresses on which clients are served, in the order of the listen URLs. Those of
+    /// `--listen-client-http-urls` come last.
     public List<InetSocketAddress> clientAddresses() {
         var port = clientPort;
         return port == null ? List.of() : port.addresses();

@@ -6,18 +6,25 @@ import dev.cetera.disk.Disk;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenOptions;
+import dev.cetera.net.ListenOptions.Serves;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.bootstrap.DirPermissionCheck;
+import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.SelfSigned;
 import dev.cetera.tls.ServerTls;
+import dev.cetera.tls.TlsPolicy;
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Derives a member's listen addresses and their TLS settings from its configuration, and reports inconsistent settings
@@ -29,6 +36,7 @@ final class Listeners {
 
     private final Config config;
     private final EventLoops eventLoops;
+    private final TlsPolicy policy;
     private final Config.Tls peers;
     private final Config.Tls clients;
     /// Opened once somebody comes by TLS.
@@ -39,9 +47,38 @@ final class Listeners {
         this.config = config;
         this.eventLoops = eventLoops;
         var security = config.security();
-        ServerTls.checkCiphers(security.cipherSuites());
+        policy = TlsSettings.policy(config);
         peers = side(security.peers(), "peer", config.addresses().listenPeer());
-        clients = side(security.clients(), "client", config.addresses().listenClient());
+        clients = side(
+                security.clients(),
+                "client",
+                Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
+                        .toList());
+        // Only checked: etcd's gateway connects with this certificate, and ours needs no connection.
+        var _ = TlsSettings.outgoing(config, "", clients);
+    }
+
+    /// The URLs that serve clients HTTP only. If there are any, the other client URLs serve gRPC only.
+    List<Url> httpUrls() {
+        return config.settings().urls("listen-client-http-urls");
+    }
+
+    /// Returns the address from which peers are dialed, or null to let the system choose. With the gate
+    /// `SetMemberLocalAddr` it is the first advertised IP address that is neither loopback nor unspecified.
+    @Nullable
+    InetAddress source() {
+        if (!config.settings().gate("SetMemberLocalAddr")) {
+            return null;
+        }
+        for (var url : config.addresses().advertisePeer()) {
+            var address = NetUtil.createInetAddressFromIpAddressString(url.host());
+            if (address != null && !address.isLoopbackAddress() && !address.isAnyLocalAddress()) {
+                LOG.info("setting member local address " + url.host());
+                return address;
+            }
+        }
+        LOG.warning("unable to set a member local address due to lack of suitable local addresses");
+        return null;
     }
 
     private Config.Tls side(Config.Tls given, String name, List<Url> urls) throws IOException {
@@ -54,13 +91,15 @@ final class Listeners {
         }
         var directory = Path.of(config.dataDir(), "fixtures", name);
         DirPermissionCheck.lookFor(Disk.real(), directory);
-        return SelfSigned.in(directory, urls.stream().map(Url::host).distinct().toList());
+        return SelfSigned.in(
+                directory,
+                urls.stream().map(Url::host).distinct().toList(),
+                config.settings().number("self-signed-cert-validity"));
     }
 
     /// For the connections to other members.
     ClientTls dialing() throws IOException {
-        var security = config.security();
-        return ClientTls.open(peers, security.cipherSuites(), security.peerName(), "");
+        return ClientTls.open(TlsSettings.outgoing(config, "peer-", peers), policy, TlsSettings.peerNames(config), "");
     }
 
     // ---- for the other members ----
@@ -76,8 +115,10 @@ final class Listeners {
                 warnOfClear("peer", url, peers, "Ignored peer key/cert files.", "--peer-client-cert-auth");
             }
             if (url.isSecure() && tls == null) {
-                var security = config.security();
-                tls = open(peers, url, new ServerTls.Rules(security.peerName(), security.peerAddress()));
+                var names = TlsSettings.peerNames(config);
+                var side = names.hostnames().isEmpty() ? peers : TlsSettings.enforcing(peers);
+                tls = open(
+                        side, url, new ServerTls.Rules(names, config.security().peerAddress()));
             }
             addresses.add(address(
                     url,
@@ -90,10 +131,29 @@ final class Listeners {
 
     // ---- for clients ----
 
-    /// Each address once, though it may be listed with TLS and without.
+    /// Each address once, though it may be listed with TLS and without. Those of [#httpUrls] come last.
     List<MuxListener.Address> clients() throws IOException {
+        var urls = config.addresses().listenClient();
+        for (var url : httpUrls()) {
+            boolean isAnyPort = !url.isSocketFile() && url.port().equals("0");
+            if (!isAnyPort && urls.stream().anyMatch(other -> other.address().equals(url.address()))) {
+                throw new IOException(
+                        "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url " + url);
+            }
+        }
+        var addresses = new ArrayList<>(clients(urls, httpUrls().isEmpty() ? Serves.BOTH : Serves.GRPC));
+        addresses.addAll(clients(httpUrls(), Serves.HTTP));
+        return addresses;
+    }
+
+    private List<MuxListener.Address> clients(List<Url> urls, Serves serves) throws IOException {
+        long maxStreams = config.settings().number("max-concurrent-streams");
+        var options = new ListenOptions(
+                serves,
+                reusesPort(),
+                maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
         var guards = new LinkedHashMap<String, MuxListener.Address>();
-        for (var url : config.addresses().listenClient()) {
+        for (var url : urls) {
             if (!url.isSecure()) {
                 warnOfClear("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
             } else if (clients.isEmpty()) {
@@ -105,9 +165,9 @@ final class Listeners {
                     : ListenerSecurity.NONE;
             guards.merge(
                     url.address(),
-                    address(url, listenerSecurity),
+                    new MuxListener.Address(socket(url), url.address(), listenerSecurity, options),
                     (first, second) -> new MuxListener.Address(
-                            first.socket(), first.shown(), first.guard().and(second.guard())));
+                            first.socket(), first.shown(), first.guard().and(second.guard()), options));
         }
         return List.copyOf(guards.values());
     }
@@ -124,7 +184,9 @@ final class Listeners {
     private ServerTls clientTls(Url url) throws IOException {
         var tls = clientTls;
         if (tls == null) {
-            tls = open(clients, url, ServerTls.Rules.NONE);
+            var names = TlsSettings.clientNames(config);
+            var side = names.equals(AllowedNames.ANY) ? clients : TlsSettings.enforcing(clients);
+            tls = open(side, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             clientTls = tls;
         }
         return tls;
@@ -144,7 +206,7 @@ final class Listeners {
             throw new IOException(
                     "cannot listen on TLS for " + url.address() + ": KeyFile and CertFile are not presented");
         }
-        return ServerTls.open(side, config.security().cipherSuites(), rules);
+        return ServerTls.open(side, policy, rules);
     }
 
     private static void warnOfClear(String who, Url url, Config.Tls side, String ignored, String flag) {
@@ -158,7 +220,12 @@ final class Listeners {
     }
 
     private MuxListener.Address address(Url url, ListenerSecurity listenerSecurity) {
-        return new MuxListener.Address(socket(url), url.address(), listenerSecurity);
+        var options = new ListenOptions(Serves.BOTH, reusesPort(), Integer.MAX_VALUE);
+        return new MuxListener.Address(socket(url), url.address(), listenerSecurity, options);
+    }
+
+    private boolean reusesPort() {
+        return config.settings().bool("socket-reuse-port");
     }
 
     private SocketAddress socket(Url url) {

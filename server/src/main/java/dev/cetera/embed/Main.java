@@ -13,6 +13,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
+import dev.cetera.tls.ServerNames;
 import dev.cetera.version.Releases;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -60,6 +61,7 @@ public final class Main {
     }
 
     static void main(String[] args) {
+        ServerNames.acceptAny();
         int code = new Main(DiskMember::start).run(List.of(args), System.getenv());
         if (code > EXIT_BY_SIGNAL) {
             Signals.die(code - EXIT_BY_SIGNAL);

@@ -3,6 +3,7 @@ package dev.cetera.http2;
 import dev.cetera.http.HttpPipeline;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
+import dev.cetera.net.ListenOptions.Serves;
 import dev.cetera.rpc.ChunkedResponseSink;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -43,6 +44,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final Attributes attributes;
     private final IntObjectMap<HttpStreamChannel> pages = new IntObjectHashMap<>();
     private final ConnectionDeadline settings;
+    private final Serves serves;
     private final PingPolicy pings;
 
     /// Of the calls that grpc-java has, by [System#nanoTime]. It cancels an expired call asynchronously, and until then
@@ -58,12 +60,14 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             GrpcHttp2ConnectionHandler connection,
             ListenerContext lines,
             @Nullable SSLSession session,
+            Serves serves,
             long minPingNanos) {
         super(connection.decoder().frameListener());
         this.http2StreamWriter = new Http2StreamWriter(connection, lines, this);
         this.attributes = attributes(channel, http2StreamWriter, session);
         this.connection = connection;
         this.lines = lines;
+        this.serves = serves;
         this.pings = new PingPolicy(minPingNanos);
         this.session = session;
         this.settings = new ConnectionDeadline(lines.times().firstBytesMillis());
@@ -133,7 +137,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             begun.trailers(endStream);
         } else if (isExpired(streamId)) {
             return; // trailers of a call that is over
-        } else if (session == null || isGrpc(headers)) {
+        } else if (session == null || serves == Serves.GRPC || (serves == Serves.BOTH && isGrpc(headers))) {
             leaveToGrpc(ctx, streamId);
             if (endStream || !direct.take(streamId, headers)) {
                 tellGrpc(ctx, streamId, headers, endStream);

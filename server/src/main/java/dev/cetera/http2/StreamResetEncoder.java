@@ -30,10 +30,15 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
     public ChannelFuture resetStream(ChannelHandlerContext ctx, int streamId, long errorCode, ChannelPromise promise) {
         var connection = handler.connection();
         if (connection.remote().isValidStreamId(streamId) && !connection.streamMayHaveExisted(streamId)) {
+            int limit = connection.remote().maxActiveStreams();
             try {
+                // The limit of concurrent streams may be the very reason for the reset.
+                connection.remote().maxActiveStreams(Integer.MAX_VALUE);
                 var _ = connection.remote().createStream(streamId, false);
             } catch (Http2Exception ending) {
                 // The connection takes no more streams, and passes over what is sent on them.
+            } finally {
+                connection.remote().maxActiveStreams(limit);
             }
         }
         return handler.resetStream(ctx, streamId, errorCode, promise);

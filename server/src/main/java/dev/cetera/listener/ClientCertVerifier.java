@@ -18,12 +18,14 @@ import org.jspecify.annotations.Nullable;
 /// holds back incoming data until the check completes. Confined to the connection's event loop.
 final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final ServerTls tls;
+    private final String serverName;
     private final TlsDetector.HandlerFactory handlerFactory;
     private final Queue<Object> held = new ArrayDeque<>();
     private boolean over;
 
-    ClientCertVerifier(ServerTls tls, TlsDetector.HandlerFactory handlerFactory) {
+    ClientCertVerifier(ServerTls tls, String serverName, TlsDetector.HandlerFactory handlerFactory) {
         this.tls = tls;
+        this.serverName = serverName;
         this.handlerFactory = handlerFactory;
     }
 
@@ -91,7 +93,7 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private void refuse(ChannelHandlerContext ctx, Throwable why, SSLSession session) {
         if (!over) {
             over = true;
-            TlsDetector.reject(ctx.channel(), why, session);
+            TlsDetector.reject(ctx.channel(), why, serverName, session);
         }
     }
 

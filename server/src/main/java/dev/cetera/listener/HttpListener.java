@@ -70,6 +70,9 @@ public final class HttpListener implements AutoCloseable {
                 });
         if (bound instanceof InetSocketAddress) {
             bootstrap.option(ChannelOption.SO_REUSEADDR, true);
+            if (address.options().reusePort()) {
+                bootstrap.option(EventLoops.reusePort(), true);
+            }
         }
         var binding = bootstrap.bind(bound).awaitUninterruptibly();
         var failure = binding.cause();

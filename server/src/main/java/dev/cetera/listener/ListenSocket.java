@@ -36,11 +36,12 @@ final class ListenSocket {
         return server;
     }
 
-    /// Reserves a fixed TCP port. Port 0, which no client knows in advance, and a Unix socket listen at once.
+    /// Reserves a fixed TCP port. Port 0, which no client knows in advance, and a Unix socket listen at once. A
+    /// port that is to be shared with other sockets is not reserved.
     synchronized void reserve() throws BindFailure {
         if (address.socket() instanceof InetSocketAddress fixed && fixed.getPort() != 0) {
             try {
-                reservation = PortReservation.of(fixed);
+                reservation = address.options().reusePort() ? null : PortReservation.of(fixed);
             } catch (IOException failed) {
                 throw failure(failed);
             }

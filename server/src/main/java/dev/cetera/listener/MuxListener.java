@@ -13,6 +13,7 @@ import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenOptions;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.net.SocketFiles;
 import dev.cetera.version.Version;
@@ -93,7 +94,12 @@ public final class MuxListener implements AutoCloseable {
     private final ChannelGroup grpc;
 
     /// One address to bind, beside how the operator wrote it.
-    public record Address(SocketAddress socket, String shown, ListenerSecurity guard) {
+    public record Address(SocketAddress socket, String shown, ListenerSecurity guard, ListenOptions options) {
+        /// With the default options.
+        public Address(SocketAddress socket, String shown, ListenerSecurity guard) {
+            this(socket, shown, guard, ListenOptions.DEFAULT);
+        }
+
         /// For connections in the clear.
         public Address(SocketAddress socket, String shown) {
             this(socket, shown, ListenerSecurity.NONE);
@@ -231,8 +237,8 @@ public final class MuxListener implements AutoCloseable {
             ListenerContext lines,
             DeferredRegistry services) {
         long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
-        var credentials = InternalNettyServerCredentials.create(
-                ProtocolDetector.negotiator(lines, address.guard(), minPingNanos));
+        var credentials =
+                InternalNettyServerCredentials.create(ProtocolDetector.negotiator(lines, address, minPingNanos));
         var channels = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
@@ -243,6 +249,7 @@ public final class MuxListener implements AutoCloseable {
                 })
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
                 .directExecutor()
+                .maxConcurrentCallsPerConnection(address.options().maxStreams())
                 .maxInboundMessageSize((int) Math.min(Integer.MAX_VALUE, (long) REFUSABLE * maxMessageBytes))
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .decompressorRegistry(DECOMPRESSORS)
@@ -251,6 +258,9 @@ public final class MuxListener implements AutoCloseable {
                 .fallbackHandlerRegistry(services);
         if (address.socket() instanceof InetSocketAddress) {
             builder.withOption(ChannelOption.SO_REUSEADDR, true);
+            if (address.options().reusePort()) {
+                builder.withOption(EventLoops.reusePort(), true);
+            }
             EventLoops.probing().forEach(option -> builder.withChildOption(option, PROBE_SECONDS));
         }
         pings(builder, keepAlive);

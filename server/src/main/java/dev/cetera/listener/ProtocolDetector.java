@@ -6,7 +6,7 @@ import dev.cetera.http2.ListenerContext;
 import dev.cetera.http2.StreamDemultiplexer;
 import dev.cetera.http2.StreamResetEncoder;
 import dev.cetera.net.ConnectionDeadline;
-import dev.cetera.net.ListenerSecurity;
+import dev.cetera.net.ListenOptions.Serves;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -36,12 +36,18 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
     private final ListenerContext lines;
     private final @Nullable SSLSession session;
+    private final Serves serves;
     private final long minPingNanos;
     private final ConnectionDeadline deadline;
     private boolean decided;
 
     private ProtocolDetector(
-            GrpcHttp2ConnectionHandler grpc, ListenerContext lines, @Nullable SSLSession session, long minPingNanos) {
+            GrpcHttp2ConnectionHandler grpc,
+            ListenerContext lines,
+            @Nullable SSLSession session,
+            Serves serves,
+            long minPingNanos) {
+        this.serves = serves;
         this.minPingNanos = minPingNanos;
         this.grpc = grpc;
         this.lines = lines;
@@ -50,7 +56,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     /// In the place of gRPC's own negotiator.
-    static ProtocolNegotiator negotiator(ListenerContext lines, ListenerSecurity listenerSecurity, long minPingNanos) {
+    static ProtocolNegotiator negotiator(ListenerContext lines, MuxListener.Address address, long minPingNanos) {
         var plaintext = InternalProtocolNegotiators.serverPlaintext();
         return new ProtocolNegotiator() {
             @Override
@@ -61,10 +67,11 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             @Override
             public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
                 return TlsDetector.of(
-                        listenerSecurity,
+                        address.guard(),
                         lines,
                         Protocols.HTTP_1_AND_2,
-                        session -> new ProtocolDetector(grpc, lines, session, minPingNanos));
+                        session -> new ProtocolDetector(
+                                grpc, lines, session, address.options().serves(), minPingNanos));
             }
 
             @Override
@@ -107,7 +114,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
         if (seen == PREFACE.length) {
             decide();
-            if (lines.calls().isOpen()) {
+            if (serves == Serves.HTTP && session == null) {
+                var _ = ctx.close(); // cleartext HTTP/2 is for gRPC only
+            } else if (lines.calls().isOpen()) {
                 becomeGrpc(ctx);
             } else {
                 lines.calls().hold(ctx.channel());
@@ -126,7 +135,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return; // the connection ended while it waited
         }
         lines.grpc().add(ctx.channel());
-        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session, minPingNanos);
+        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, lines, session, serves, minPingNanos);
         grpc.decoder().frameListener(streamDemultiplexer);
         streamDemultiplexer.await(ctx);
         ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
@@ -138,6 +147,10 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     private void becomeHttp(ChannelHandlerContext ctx) {
+        if (serves == Serves.GRPC) {
+            var _ = ctx.close();
+            return;
+        }
         lines.plain().add(ctx.channel());
         grpc.notifyUnused(); // or gRPC would close it when it stops, amid an answer
         var pipeline = ctx.pipeline();

@@ -6,6 +6,7 @@ import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.Connections;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.tls.HandshakeErrors;
+import dev.cetera.tls.ServerNames;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.netty.buffer.ByteBuf;
@@ -99,20 +100,20 @@ final class TlsDetector extends ByteToMessageDecoder {
             });
             var handler = tls.newHandler(
                     ctx.alloc(), protocols, whileOpen, lines.times().firstBytesMillis());
-            pipeline.addAfter(ctx.name(), null, new ClientCertVerifier(tls, handlerFactory));
+            pipeline.addAfter(ctx.name(), null, new ClientCertVerifier(tls, ServerNames.requested(in), handlerFactory));
             pipeline.addAfter(ctx.name(), null, handler);
             pipeline.remove(this); // hands on what it has read
         } else if (clear == ListenerSecurity.Clear.SERVED) {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
             pipeline.remove(this);
         } else {
-            reject(ctx.channel(), new NotSslRecordException(), null);
+            reject(ctx.channel(), new NotSslRecordException(), "", null);
             in.skipBytes(in.readableBytes());
         }
     }
 
-    static void reject(Channel channel, Throwable why, @Nullable SSLSession session) {
-        LOG.info(HandshakeErrors.line(Connections.remoteAddress(channel), why, session));
+    static void reject(Channel channel, Throwable why, String serverName, @Nullable SSLSession session) {
+        LOG.info(HandshakeErrors.line(Connections.remoteAddress(channel), why, serverName, session));
         var _ = channel.close();
     }
 

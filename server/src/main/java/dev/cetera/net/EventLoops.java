@@ -22,11 +22,14 @@ import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.unix.UnixChannelOption;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocalThread;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -58,6 +61,7 @@ public final class EventLoops implements AutoCloseable {
     private final ConnectionLimit limit;
     private final ConnectionLimit membersLimit;
     private final AtomicLong unsent = new AtomicLong();
+    private volatile @Nullable InetSocketAddress source;
 
     EventLoops(
             IoHandlerFactory io,
@@ -149,6 +153,23 @@ public final class EventLoops implements AutoCloseable {
     /// Of connections that this member opens.
     public Class<? extends Channel> outgoingType() {
         return outgoingType;
+    }
+
+    /// Makes the member's TCP connections to peers originate from an address. Call it before the first one is opened.
+    public void dialFrom(InetAddress address) {
+        source = new InetSocketAddress(address, 0);
+    }
+
+    /// The local address of connections that this member opens, or null to let the system choose.
+    public @Nullable InetSocketAddress source() {
+        return source;
+    }
+
+    /// `SO_REUSEPORT`, for channels of this transport.
+    public static ChannelOption<Boolean> reusePort() {
+        return Epoll.isAvailable()
+                ? UnixChannelOption.SO_REUSEPORT
+                : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT);
     }
 
     /// Of connections that this member opens to a socket's file.

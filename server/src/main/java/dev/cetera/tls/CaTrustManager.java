@@ -17,22 +17,18 @@ import org.jspecify.annotations.Nullable;
 /// Verifies the remote certificate during a handshake. It accepts either certificates that chain to a trusted CA and
 /// have the required common name, if one is set, or all certificates. Immutable.
 final class CaTrustManager extends X509ExtendedTrustManager {
-    static final String NAME_REFUSED = "CommonName authentication failed";
-
     /// Null takes anybody's.
     private final @Nullable X509ExtendedTrustManager authorities;
 
-    private final String name;
+    private final AllowedNames names;
 
-    private CaTrustManager(@Nullable X509ExtendedTrustManager authorities, String name) {
+    private CaTrustManager(@Nullable X509ExtendedTrustManager authorities, AllowedNames names) {
         this.authorities = authorities;
-        this.name = name;
+        this.names = names;
     }
 
     /// Of the authorities in these files, or those that the system trusts where there is none.
-    ///
-    /// @param name empty for any
-    static CaTrustManager of(List<String> files, String name) throws TlsException {
+    static CaTrustManager of(List<String> files, AllowedNames names) throws TlsException {
         try {
             var trusted = files.isEmpty() ? SystemRoots.of(System.getenv()) : read(files);
             KeyStore store = null; // stands for Java's own list
@@ -46,7 +42,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
             }
             var factory = TrustManagerFactory.getInstance("PKIX");
             factory.init(store);
-            return new CaTrustManager((X509ExtendedTrustManager) factory.getTrustManagers()[0], name);
+            return new CaTrustManager((X509ExtendedTrustManager) factory.getTrustManagers()[0], names);
         } catch (TlsException known) {
             throw known;
         } catch (GeneralSecurityException | IOException failed) {
@@ -69,7 +65,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
 
     /// For members whose certificates nobody signed.
     static CaTrustManager anybody() {
-        return new CaTrustManager(null, "");
+        return new CaTrustManager(null, AllowedNames.ANY);
     }
 
     boolean takesAnybody() {
@@ -77,8 +73,9 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     }
 
     private void checkName(X509Certificate[] chain) throws CertificateException {
-        if (!name.isEmpty() && !name.equals(CommonName.of(chain[0]))) {
-            throw new CertificateException(NAME_REFUSED);
+        var rejection = names.rejection(chain[0]);
+        if (rejection != null) {
+            throw new CertificateException(rejection);
         }
     }
 
@@ -123,8 +120,7 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         var names = certificate.getSubjectAlternativeNames() == null
                 ? List.of(CommonName.of(certificate))
                 : PeerAddressVerifier.hosts(certificate);
-        var wildcard = host.replaceFirst("^[^.]*", "*");
-        if (names.stream().noneMatch(name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(wildcard))) {
+        if (!AllowedNames.matches(names, host)) {
             throw new CertificateException(
                     "x509: certificate is valid for " + String.join(", ", names) + ", not " + host);
         }

@@ -6,7 +6,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class ClientTls {
     private final Config.Tls side;
-    private final List<String> ciphers;
-    private final String name;
+    private final TlsPolicy policy;
+    private final AllowedNames names;
     private final String serverName;
 
     /// Null while a side without files has not been used: looking for the system's authorities takes a while.
@@ -24,10 +23,10 @@ public final class ClientTls {
 
     private record Material(SslContext http, SslContext grpc) {}
 
-    private ClientTls(Config.Tls side, List<String> ciphers, String name, String serverName) {
+    private ClientTls(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName) {
         this.side = side;
-        this.ciphers = List.copyOf(ciphers);
-        this.name = name;
+        this.policy = policy;
+        this.names = names;
         this.serverName = serverName;
     }
 
@@ -36,13 +35,12 @@ public final class ClientTls {
     /// @param side       whose certificate is shown and whose authorities are trusted; one whose certificate
     ///                   was made by this program trusts everybody, since nobody else vouches for such
     ///                   certificates
-    /// @param ciphers    by Go's names; empty for all good ones
-    /// @param name       the common name that others' certificates must bear; empty for any
+    /// @param names      of which the other side's certificate must have one
     /// @param serverName the host name that others' certificates must name, instead of the one in their URL;
     ///                   empty for that
-    public static ClientTls open(Config.Tls side, List<String> ciphers, String name, String serverName)
+    public static ClientTls open(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName)
             throws TlsException {
-        var tls = new ClientTls(side, ciphers, name, serverName);
+        var tls = new ClientTls(side, policy, names, serverName);
         if (!SslContexts.files(side).isEmpty()) {
             var _ = tls.now();
         }
@@ -51,24 +49,24 @@ public final class ClientTls {
 
     /// Without files: no certificate is shown, and the system's authorities are trusted.
     public static ClientTls withoutFiles() {
-        return new ClientTls(Config.Tls.NONE, List.of(), "", "");
+        return new ClientTls(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
     private synchronized Material now() throws TlsException {
         var known = material;
         if (known == null) {
-            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, ciphers, name), System::nanoTime);
+            known = new ReloadingFiles<>(SslContexts.files(side), () -> read(side, policy, names), System::nanoTime);
             material = known;
         }
         return known.now();
     }
 
-    private static Material read(Config.Tls side, List<String> ciphers, String name) throws TlsException {
+    private static Material read(Config.Tls side, TlsPolicy policy, AllowedNames names) throws TlsException {
         var caTrustManager =
-                side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), name);
+                side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), names);
         return new Material(
-                SslContexts.client(builder(side, caTrustManager), ciphers),
-                SslContexts.grpcClient(builder(side, caTrustManager), ciphers));
+                SslContexts.client(builder(side, caTrustManager), policy),
+                SslContexts.grpcClient(builder(side, caTrustManager), policy));
     }
 
     private static SslContextBuilder builder(Config.Tls side, CaTrustManager caTrustManager) throws TlsException {

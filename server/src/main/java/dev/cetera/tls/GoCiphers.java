@@ -7,7 +7,7 @@ import java.util.Set;
 /// Maps the cipher suite names that etcd accepts to the JDK's. Stateless.
 final class GoCiphers {
     /// In the order in which they are preferred where the operator has no wish.
-    private static final List<String> TLS_13 =
+    static final List<String> TLS_13 =
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
     private static final List<String> KNOWN = List.of(
@@ -39,7 +39,8 @@ final class GoCiphers {
     /// @throws TlsException naming the first that etcd doesn't know
     static void check(List<String> wanted) throws TlsException {
         for (var name : wanted) {
-            if (!KNOWN.contains(name)) {
+            if (!KNOWN.contains(name.replace("CHACHA20_POLY1305_SHA256", "CHACHA20_POLY1305"))
+                    && !TLS_13.contains(name)) {
                 throw new TlsException("unexpected TLS cipher suite " + quoted(name));
             }
         }
@@ -61,6 +62,7 @@ final class GoCiphers {
         var offered = names.stream()
                 .map(name -> name.endsWith("CHACHA20_POLY1305") ? name + "_SHA256" : name)
                 .filter(supported::contains)
+                .distinct()
                 .toList();
         if (offered.isEmpty()) {
             throw new TlsException("none of the TLS cipher suites " + wanted + " is offered by this Java runtime");

@@ -6,6 +6,7 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLSession;
@@ -14,6 +15,11 @@ import org.jspecify.annotations.Nullable;
 /// Describes handshake failures, with Go's error text where Go has one. Stateless.
 public final class HandshakeErrors {
     static final String EXPIRED = "x509: certificate has expired or is not yet valid";
+
+    /// Go accepts such a certificate. The JDK cannot parse it, and has no option for it.
+    static final String EMPTY_SUBJECT =
+            "x509: certificate has an empty subject and no critical subjectAltName extension, "
+                    + "which RFC 5280 and Java require; reissue it with a common name or with that extension marked critical";
 
     private static final Pattern ALERT = Pattern.compile("Received fatal alert: (\\w+)");
     private static final Map<String, String> ALERTS = Map.of(
@@ -55,8 +61,13 @@ public final class HandshakeErrors {
             case CertificateNotYetValidException _ -> unverified(EXPIRED);
             case CertPathBuilderException _ -> unverified("x509: certificate signed by unknown authority");
             default -> {
-                if (text.contains(CaTrustManager.NAME_REFUSED)) {
-                    yield CaTrustManager.NAME_REFUSED;
+                for (var own : List.of(AllowedNames.COMMON_NAME_REFUSED, AllowedNames.HOSTNAME_REFUSED)) {
+                    if (text.contains(own)) {
+                        yield own;
+                    }
+                }
+                if (isEmptySubject(cause)) {
+                    yield EMPTY_SUBJECT;
                 }
                 yield text.contains("Empty client certificate chain")
                         ? "tls: client didn't provide a certificate"
@@ -67,6 +78,10 @@ public final class HandshakeErrors {
         };
     }
 
+    static boolean isEmptySubject(Throwable failure) {
+        return String.valueOf(failure.getMessage()).contains("subject field is empty");
+    }
+
     private static String unverified(String why) {
         return "tls: failed to verify certificate: " + why;
     }
@@ -74,15 +89,14 @@ public final class HandshakeErrors {
     /// The line that etcd logs.
     ///
     /// @param session as far as it came
-    public static String line(String remote, Throwable failed, @Nullable SSLSession session) {
+    public static String line(String remote, Throwable failed, String serverName, @Nullable SSLSession session) {
         var line = new StringBuilder("rejected connection from \"")
                 .append(remote)
                 .append("\" (error ")
                 .append(quoted(of(failed)))
                 .append(", ServerName ")
-                .append(quoted(session == null ? "" : ServerNames.asked(session)));
-        var shown =
-                session == null ? java.util.List.<java.security.cert.X509Certificate>of() : ServerTls.shown(session);
+                .append(quoted(serverName));
+        var shown = session == null ? List.<java.security.cert.X509Certificate>of() : ServerTls.shown(session);
         if (!shown.isEmpty()) {
             line.append(", IPAddresses ")
                     .append(PeerAddressVerifier.quoted(PeerAddressVerifier.addresses(shown.getFirst())))

@@ -21,7 +21,12 @@ final class PeerAddressVerifier {
     private PeerAddressVerifier() {}
 
     static void check(X509Certificate certificate, InetAddress remote) throws TlsException {
-        check(certificate, remote, ReverseDns::of);
+        check(certificate, remote, address -> {
+            var aliases = HostsFile.names(address);
+            return isWithin(hosts(certificate), address, _ -> aliases) || HostsFile.replacesDns()
+                    ? aliases
+                    : ReverseDns.of(address);
+        });
     }
 
     /// @param lookup tells all names that an address leads to
@@ -70,7 +75,7 @@ final class PeerAddressVerifier {
         return names(certificate, HOST);
     }
 
-    private static boolean is(String literal, InetAddress remote) {
+    static boolean is(String literal, InetAddress remote) {
         try {
             return InetAddress.ofLiteral(literal).equals(remote);
         } catch (IllegalArgumentException none) {

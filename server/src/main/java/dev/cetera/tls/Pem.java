@@ -65,6 +65,9 @@ record Pem(String type, byte[] der) {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (CertificateException malformed) {
+            if (HandshakeErrors.isEmptySubject(malformed)) {
+                throw new TlsException(file + ": " + HandshakeErrors.EMPTY_SUBJECT, malformed);
+            }
             throw new TlsException(file + ": x509: malformed certificate (" + malformed.getMessage() + ")", malformed);
         }
     }

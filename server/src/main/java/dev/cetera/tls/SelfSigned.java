@@ -38,10 +38,13 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
-/// Generates a member's self-signed certificate, valid for one year, on the curve P-521. The files are `cert.pem` and
+/// Generates a member's self-signed certificate, on the curve P-521. The files are `cert.pem` and
 /// `key.pem` in the directory that etcd uses, and existing files there are reused.
 public final class SelfSigned {
-    private static final Duration LIFE = Duration.ofDays(365);
+    private static final Duration YEAR = Duration.ofDays(365);
+    /// X.509 dates end with the year 9999.
+    private static final int MAX_YEARS = 7000;
+
     private static final int KEY_BITS = 521;
     private static final int SERIAL_BITS = 128;
 
@@ -50,12 +53,17 @@ public final class SelfSigned {
     /// A side with a certificate of its own and nothing else, made now unless it is there.
     ///
     /// @param hosts names or addresses that it is for
-    public static Config.Tls in(Path directory, List<String> hosts) throws TlsException {
+    /// @param years of a new certificate's validity, unsigned
+    public static Config.Tls in(Path directory, List<String> hosts, long years) throws TlsException {
+        if (years == 0) {
+            throw new TlsException("selfSignedCertValidity is invalid,it should be greater than 0");
+        }
+        var life = YEAR.multipliedBy(years < 0 ? MAX_YEARS : Math.min(years, MAX_YEARS));
         var certificate = directory.resolve("cert.pem");
         var key = directory.resolve("key.pem");
         if (!Files.exists(certificate) || !Files.exists(key)) {
             try {
-                make(directory, certificate, key, hosts);
+                make(directory, certificate, key, hosts, life);
             } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
                 throw new TlsException(
                         "failed to generate a certificate in " + directory + " (" + failed + ")", failed);
@@ -64,14 +72,14 @@ public final class SelfSigned {
         return new Config.Tls(certificate.toString(), key.toString(), "", "", "", false, true);
     }
 
-    private static void make(Path directory, Path certificate, Path key, List<String> hosts)
+    private static void make(Path directory, Path certificate, Path key, List<String> hosts, Duration life)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         directories(directory);
         var generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         var pair = generator.generateKeyPair();
         write(key, "EC PRIVATE KEY", sec1(pair));
-        write(certificate, "CERTIFICATE", signed(pair, hosts));
+        write(certificate, "CERTIFICATE", signed(pair, hosts, life));
     }
 
     private static void directories(Path directory) throws IOException {
@@ -91,7 +99,7 @@ public final class SelfSigned {
         return path;
     }
 
-    private static byte[] signed(KeyPair pair, List<String> hosts)
+    private static byte[] signed(KeyPair pair, List<String> hosts, Duration life)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         var names = new ArrayList<GeneralName>();
         for (var host : hosts) {
@@ -103,7 +111,7 @@ public final class SelfSigned {
                         subject,
                         new BigInteger(SERIAL_BITS, new SecureRandom()),
                         Date.from(now),
-                        Date.from(now.plus(LIFE)),
+                        Date.from(now.plus(life)),
                         subject,
                         pair.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))

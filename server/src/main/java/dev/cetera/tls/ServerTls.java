@@ -25,10 +25,10 @@ public final class ServerTls {
 
     /// What is asked of a certificate beyond being from an authority. Immutable.
     ///
-    /// @param name    the common name that it must bear; empty for any
+    /// @param names   of which it must have one
     /// @param address whether it must name the address that its holder connects from
-    public record Rules(String name, PeerAddress address) {
-        public static final Rules NONE = new Rules("", PeerAddress.ANY);
+    public record Rules(AllowedNames names, PeerAddress address) {
+        public static final Rules NONE = new Rules(AllowedNames.ANY, PeerAddress.ANY);
     }
 
     /// The application protocols that a listener supports and offers through ALPN.
@@ -44,29 +44,25 @@ public final class ServerTls {
         this.rules = rules;
     }
 
-    /// Looks only whether the names are names.
-    ///
-    /// @throws TlsException in etcd's words, naming the first suite that it doesn't know
-    public static void checkCiphers(List<String> names) throws TlsException {
-        GoCiphers.check(names);
-    }
-
     /// Reads the files.
-    ///
-    /// @param ciphers by Go's names; empty for all good ones
-    public static ServerTls open(Config.Tls side, List<String> ciphers, Rules rules) throws TlsException {
+    public static ServerTls open(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(side);
-        return new ServerTls(new ReloadingFiles<>(files, () -> read(side, ciphers, rules), System::nanoTime), rules);
+        return new ServerTls(new ReloadingFiles<>(files, () -> read(side, policy, rules), System::nanoTime), rules);
     }
 
-    private static Material read(Config.Tls side, List<String> ciphers, Rules rules) throws TlsException {
+    private static Material read(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
         var certifiedKey = CertifiedKey.read(side.certificate(), side.key());
-        var caTrustManager = CaTrustManager.of(SslContexts.authorities(side), rules.name());
+        var caTrustManager = CaTrustManager.of(SslContexts.authorities(side), rules.names());
         var auth = SslContexts.demandsCertificates(side) ? ClientAuth.REQUIRE : ClientAuth.NONE;
         return new Material(
-                SslContexts.http1Server(certifiedKey, caTrustManager, auth, ciphers),
-                SslContexts.server(certifiedKey, caTrustManager, auth, ciphers),
+                SslContexts.http1Server(certifiedKey, caTrustManager, auth, policy),
+                SslContexts.server(certifiedKey, caTrustManager, auth, policy),
                 SslContexts.revocations(side));
+    }
+
+    /// Checks that a certificate and a key can be read and belong together.
+    public static void checkFiles(String certificate, String key) throws TlsException {
+        var _ = CertifiedKey.read(certificate, key);
     }
 
     /// For one new connection. Its handshake runs where nothing waits for it.
@@ -98,8 +94,9 @@ public final class ServerTls {
         } catch (CertificateException overdue) {
             throw new TlsException(HandshakeErrors.EXPIRED, overdue);
         }
-        if (!rules.name().isEmpty() && !rules.name().equals(CommonName.of(own))) {
-            throw new TlsException(CaTrustManager.NAME_REFUSED);
+        var rejection = rules.names().rejection(own);
+        if (rejection != null) {
+            throw new TlsException(rejection);
         }
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
             PeerAddressVerifier.check(own, address.getAddress());

@@ -52,15 +52,15 @@ final class SslContexts {
     }
 
     static SslContext server(
-            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, List<String> ciphers)
+            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
             throws TlsException {
-        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(BOTH), ciphers);
+        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(BOTH), policy);
     }
 
     static SslContext http1Server(
-            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, List<String> ciphers)
+            CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
             throws TlsException {
-        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(HTTP_1), ciphers);
+        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(HTTP_1), policy);
     }
 
     private static SslContextBuilder server(CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth) {
@@ -70,21 +70,20 @@ final class SslContexts {
     }
 
     /// For raft's own requests, which are HTTP/1.1 and don't say so.
-    static SslContext client(SslContextBuilder builder, List<String> ciphers) throws TlsException {
-        return build(builder.applicationProtocolConfig(ApplicationProtocolConfig.DISABLED), ciphers);
+    static SslContext client(SslContextBuilder builder, TlsPolicy policy) throws TlsException {
+        return build(builder.applicationProtocolConfig(ApplicationProtocolConfig.DISABLED), policy);
     }
 
-    static SslContext grpcClient(SslContextBuilder builder, List<String> ciphers) throws TlsException {
-        return build(builder.applicationProtocolConfig(HTTP_2), ciphers);
+    static SslContext grpcClient(SslContextBuilder builder, TlsPolicy policy) throws TlsException {
+        return build(builder.applicationProtocolConfig(HTTP_2), policy);
     }
 
-    /// etcd's list names no suite of TLS 1.3, so whoever gives one wants those and no others.
-    private static SslContext build(SslContextBuilder builder, List<String> ciphers) throws TlsException {
+    private static SslContext build(SslContextBuilder builder, TlsPolicy policy) throws TlsException {
         var refused = new ArrayList<TlsException>();
         try {
             var context = builder.sslProvider(SslProvider.JDK)
-                    .protocols(ciphers.isEmpty() ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.2"))
-                    .ciphers(ciphers, (wanted, _, supported) -> {
+                    .protocols(policy.protocols())
+                    .ciphers(policy.suites(), (wanted, _, supported) -> {
                         var names = new ArrayList<String>();
                         wanted.forEach(names::add);
                         try {

@@ -15,6 +15,8 @@ import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.http2.FrameClient.Frame;
 import dev.cetera.listener.TestServer;
+import dev.cetera.net.ListenOptions;
+import dev.cetera.net.ListenOptions.Serves;
 import io.netty.handler.codec.http2.Http2Error;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -170,5 +172,21 @@ final class ClientQuirksTest {
                 .isEqualTo("13");
         assertThat(server.node.seen).isEmpty();
         assertThat(put(5)).isEqualTo("0");
+    }
+
+    /// A client may open its first streams before it has read the server's settings.
+    @Test
+    void aStreamBeyondTheLimitIsRefusedAndTheConnectionStays() throws Exception {
+        try (var limited = new TestServer(new ListenOptions(Serves.BOTH, false, 1));
+                var eager = new FrameClient(limited.address())) {
+            eager.headers(1, calling("KV/Put"), 0);
+            eager.call(3, calling("KV/Put"), PUT);
+            eager.frame(RST_STREAM, 3, CANCEL);
+            var refusal = eager.answer(3).getLast();
+            assertThat(refusal.type()).isEqualTo(RST_STREAM);
+            assertThat(ByteBuffer.wrap(refusal.payload()).getInt()).isEqualTo(Http2Error.REFUSED_STREAM.code());
+            eager.frame(DATA, END_STREAM, 1, FrameClient.data(PUT));
+            assertThat(status(eager.answer(1))).isEqualTo("0");
+        }
     }
 }

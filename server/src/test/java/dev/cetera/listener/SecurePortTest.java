@@ -17,12 +17,14 @@ import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.net.ListenerSecurity;
+import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.CommonName;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Signed;
 import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TlsPolicy;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -132,7 +134,7 @@ class SecurePortTest {
     private TestServer server(ConnectionTimeouts times, Config.Tls side, ListenerSecurity.Clear clear)
             throws IOException {
         var server = new TestServer(
-                times, new ListenerSecurity(ServerTls.open(side, List.of(), ServerTls.Rules.NONE), clear));
+                times, new ListenerSecurity(ServerTls.open(side, TlsPolicy.DEFAULT, ServerTls.Rules.NONE), clear));
         opened.add(server);
         return server;
     }
@@ -142,7 +144,7 @@ class SecurePortTest {
     }
 
     private ManagedChannel grpc(TestServer server, Signed shown) throws IOException {
-        var tls = ClientTls.open(shown.side(authority.file()), List.of(), "", "");
+        var tls = ClientTls.open(shown.side(authority.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         var channel = NettyChannelBuilder.forAddress(
                         "127.0.0.1", server.address().getPort())
                 .sslContext(tls.forGrpc())
@@ -541,7 +543,7 @@ class SecurePortTest {
                 DirectServices.NONE,
                 new AtomicLong());
         var listenerSecurity = new ListenerSecurity(
-                ServerTls.open(demanding(), List.of(), ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
+                ServerTls.open(demanding(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
         var connection = new EmbeddedChannel(TlsDetector.of(
                 listenerSecurity, lines, ServerTls.Protocols.HTTP_1, _ -> new ChannelInboundHandlerAdapter()));
         var dialing = java(client).createSSLEngine();

@@ -6,6 +6,7 @@ import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenOptions;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.FakeNode;
 import dev.cetera.rpc.RpcLimits;
@@ -39,23 +40,28 @@ public final class TestServer implements AutoCloseable {
     }
 
     public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity) throws BindFailure {
-        this(times, listenerSecurity, List::of, List.of(), LIMITS);
+        this(times, listenerSecurity, List::of, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
     /// @param front makes the handlers before the pages
     public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity, Supplier<List<ChannelHandler>> front)
             throws BindFailure {
-        this(times, listenerSecurity, front, List.of(), LIMITS);
+        this(times, listenerSecurity, front, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
     /// Serves others beside those that the node is behind.
     public TestServer(ConnectionTimeouts times, List<ServerServiceDefinition> others) throws BindFailure {
-        this(times, ListenerSecurity.NONE, List::of, others, LIMITS);
+        this(times, ListenerSecurity.NONE, List::of, others, LIMITS, ListenOptions.DEFAULT);
     }
 
     /// Takes requests of another size than most tests need.
     public TestServer(RpcLimits limits) throws BindFailure {
-        this(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, List::of, List.of(), limits);
+        this(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, List::of, List.of(), limits, ListenOptions.DEFAULT);
+    }
+
+    /// Listens with other options than the default.
+    public TestServer(ListenOptions options) throws BindFailure {
+        this(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, List::of, List.of(), LIMITS, options);
     }
 
     private TestServer(
@@ -63,12 +69,16 @@ public final class TestServer implements AutoCloseable {
             ListenerSecurity listenerSecurity,
             Supplier<List<ChannelHandler>> front,
             List<ServerServiceDefinition> others,
-            RpcLimits limits)
+            RpcLimits limits,
+            ListenOptions options)
             throws BindFailure {
         port = MuxListener.forClients(
                 eventLoops,
                 List.of(new MuxListener.Address(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        "127.0.0.1:0",
+                        listenerSecurity,
+                        options)),
                 limits.maxMessageBytes(),
                 new KeepAlive(5_000_000_000L, 7_200_000_000_000L, 20_000_000_000L),
                 metrics,

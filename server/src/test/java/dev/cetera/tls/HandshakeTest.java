@@ -9,6 +9,7 @@ import dev.cetera.tls.TestAuthority.Signed;
 import dev.cetera.tls.TestAuthority.Wish;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -22,6 +23,13 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
+import org.bouncycastle.asn1.x500.RDN;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,11 +58,11 @@ class HandshakeTest {
     }
 
     private static ServerTls open(Config.Tls side) throws TlsException {
-        return ServerTls.open(side, List.of(), ServerTls.Rules.NONE);
+        return ServerTls.open(side, TlsPolicy.DEFAULT, ServerTls.Rules.NONE);
     }
 
     private ClientTls dialing(Signed own) throws TlsException {
-        return ClientTls.open(side(own), List.of(), "", "");
+        return ClientTls.open(side(own), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
     /// A handshake with what both sides' files hold now.
@@ -124,12 +132,14 @@ class HandshakeTest {
     void whoShowsNoCertificateIsRefusedWhereOneIsDemanded() throws IOException {
         var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
 
-        assertThatThrownBy(() -> shake(open(side(server)), ClientTls.open(silent, List.of(), "", "")))
+        assertThatThrownBy(() ->
+                        shake(open(side(server)), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
                 .satisfies(failed ->
                         assertThat(HandshakeErrors.of(failed)).isEqualTo("tls: client didn't provide a certificate"));
         var undemanding =
                 new Config.Tls(server.certificate().toString(), server.key().toString(), "", "", "", false, false);
-        assertThat(ServerTls.shown(shake(open(undemanding), ClientTls.open(silent, List.of(), "", ""))))
+        assertThat(ServerTls.shown(
+                        shake(open(undemanding), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, ""))))
                 .isEmpty();
     }
 
@@ -145,7 +155,7 @@ class HandshakeTest {
                 false);
         var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
 
-        assertThatThrownBy(() -> shake(open(old), ClientTls.open(silent, List.of(), "", "")))
+        assertThatThrownBy(() -> shake(open(old), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
                 .isInstanceOf(SSLException.class);
         assertThat(ServerTls.shown(shake(open(old), dialing(client)))).hasSize(1);
     }
@@ -210,21 +220,24 @@ class HandshakeTest {
 
     @Test
     void onlyTheAllowedNameComesIn() throws IOException {
-        var rules = new ServerTls.Rules("member", PeerAddress.ANY);
-        var tls = ServerTls.open(side(server), List.of(), rules);
+        var rules = new ServerTls.Rules(new AllowedNames(List.of("member"), List.of()), PeerAddress.ANY);
+        var tls = ServerTls.open(side(server), TlsPolicy.DEFAULT, rules);
         var other = authority.sign("other", Wish.of("somebody", ADDRESS));
         shake(tls, dialing(client));
 
         assertThatThrownBy(() -> shake(tls, dialing(other)))
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(CaTrustManager.NAME_REFUSED));
+                .satisfies(
+                        failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
     }
 
     @Test
     void aServerMustBearTheAllowedNameToo() throws IOException {
-        var strict = ClientTls.open(side(client), List.of(), "member", "");
+        var strict =
+                ClientTls.open(side(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("member"), List.of()), "");
 
         assertThatThrownBy(() -> shake(open(side(server)), strict))
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(CaTrustManager.NAME_REFUSED));
+                .satisfies(
+                        failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
         shake(open(side(client)), strict);
     }
 
@@ -251,7 +264,8 @@ class HandshakeTest {
     @Test
     void aServerIsToldThatItsCertificateIsBad() throws IOException {
         var bad = "remote error: tls: bad certificate";
-        var strict = ClientTls.open(side(client), List.of(), "somebody", "");
+        var strict =
+                ClientTls.open(side(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("somebody"), List.of()), "");
         assertThat(told(open(side(server)), strict, "127.0.0.1")).isEqualTo(bad);
         assertThat(told(open(side(server)), dialing(client), "127.0.0.2")).isEqualTo(bad);
         var stranger = new TestAuthority(directory, "other").sign("stranger", Wish.of("server", ADDRESS));
@@ -264,7 +278,7 @@ class HandshakeTest {
     void aServerMustBeTheHostThatWasCalled() throws IOException {
         assertThatThrownBy(() -> shake(open(side(server)), dialing(client), "127.0.0.2"))
                 .isInstanceOf(SSLException.class);
-        var expecting = ClientTls.open(side(client), List.of(), "", "127.0.0.1");
+        var expecting = ClientTls.open(side(client), TlsPolicy.DEFAULT, AllowedNames.ANY, "127.0.0.1");
         shake(open(side(server)), expecting, "127.0.0.2");
     }
 
@@ -284,8 +298,8 @@ class HandshakeTest {
 
     @Test
     void aMemberMustConnectFromAnAddressInItsCertificate() throws IOException {
-        var rules = new ServerTls.Rules("", PeerAddress.MUST_BE_NAMED);
-        var tls = ServerTls.open(side(server), List.of(), rules);
+        var rules = new ServerTls.Rules(AllowedNames.ANY, PeerAddress.MUST_BE_NAMED);
+        var tls = ServerTls.open(side(server), TlsPolicy.DEFAULT, rules);
         var elsewhere = authority.sign("elsewhere", Wish.of("member", "IP:10.0.0.1"));
         var unnamed = authority.sign("unnamed", Wish.of("member"));
         var local = authority.sign("local", Wish.of("member", "DNS:localhost"));
@@ -360,27 +374,29 @@ class HandshakeTest {
     @Test
     void cipherSuitesGoByGosNames() throws IOException {
         var one = List.of("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305");
-        var session = shake(ServerTls.open(side(server), one, ServerTls.Rules.NONE), dialing(client));
+        var session =
+                shake(ServerTls.open(side(server), TlsPolicy.of(one, "", ""), ServerTls.Rules.NONE), dialing(client));
 
         assertThat(session.getProtocol()).isEqualTo("TLSv1.2");
         assertThat(session.getCipherSuite()).isEqualTo("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
-        assertThatThrownBy(() -> ServerTls.open(side(server), List.of("foo"), ServerTls.Rules.NONE))
-                .hasMessage("unexpected TLS cipher suite \"foo\"");
         assertThatThrownBy(
-                        () -> ServerTls.open(side(server), List.of("TLS_RSA_WITH_RC4_128_SHA"), ServerTls.Rules.NONE))
+                        () -> ServerTls.open(side(server), TlsPolicy.of(List.of("foo"), "", ""), ServerTls.Rules.NONE))
+                .hasMessage("unexpected TLS cipher suite \"foo\"");
+        assertThatThrownBy(() -> ServerTls.open(
+                        side(server), TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", ""), ServerTls.Rules.NONE))
                 .hasMessageContaining("is offered by this Java runtime");
     }
 
     @Test
     void aCertificateThatAMemberMadeItselfIsMadeOnceAndTrustsAnybody() throws IOException {
-        var made = SelfSigned.in(directory.resolve("fixtures/peer"), List.of("127.0.0.1", "localhost"));
+        var made = SelfSigned.in(directory.resolve("fixtures/peer"), List.of("127.0.0.1", "localhost"), 1);
         var tls = open(made);
         var before = Files.readString(Path.of(made.key()));
 
-        var session = shake(tls, ClientTls.open(made, List.of(), "", ""), "somewhere");
+        var session = shake(tls, ClientTls.open(made, TlsPolicy.DEFAULT, AllowedNames.ANY, ""), "somewhere");
 
         assertThat(ServerTls.shown(session)).isEmpty();
-        assertThat(SelfSigned.in(directory.resolve("fixtures/peer"), List.of("other")))
+        assertThat(SelfSigned.in(directory.resolve("fixtures/peer"), List.of("other"), 1))
                 .isEqualTo(made);
         assertThat(Files.readString(Path.of(made.key()))).isEqualTo(before).contains("EC PRIVATE KEY");
         assertThat(Files.getPosixFilePermissions(Path.of(made.key())))
@@ -388,5 +404,41 @@ class HandshakeTest {
         var read = CertifiedKey.read(made.certificate(), made.key());
         assertThat(PeerAddressVerifier.addresses(read.chain().getFirst())).containsExactly("127.0.0.1");
         assertThat(PeerAddressVerifier.hosts(read.chain().getFirst())).containsExactly("localhost");
+    }
+
+    @Test
+    void everyNameOfAnAddressInTheHostsFileCounts() throws IOException {
+        var hosts = Files.writeString(directory.resolve("hosts"), """
+                # 127.0.0.1 commented.test
+                127.0.0.1\tlocalhost one.depot.test. # two.depot.test
+                127.0.0.2 other.test
+
+                  127.0.0.1 three.depot.test
+                """);
+        assertThat(HostsFile.names(hosts, InetAddress.ofLiteral("127.0.0.1")))
+                .containsExactly("localhost", "one.depot.test", "three.depot.test");
+        assertThat(HostsFile.names(directory.resolve("absent"), InetAddress.getLoopbackAddress()))
+                .isEmpty();
+    }
+
+    @Test
+    void anEmptySubjectWithoutACriticalSanIsRefusedWithTheRemedy() throws Exception {
+        var file = directory.resolve("nameless.pem");
+        var nameless = new JcaX509v3CertificateBuilder(
+                        new X500Name("CN=ca"),
+                        BigInteger.TEN,
+                        server.x509().getNotBefore(),
+                        server.x509().getNotAfter(),
+                        new X500Name(new RDN[0]),
+                        server.keys().getPublic())
+                .addExtension(
+                        Extension.subjectAlternativeName,
+                        false,
+                        new GeneralNames(new GeneralName(GeneralName.dNSName, "a")))
+                .build(new JcaContentSignerBuilder("SHA256withECDSA")
+                        .build(server.keys().getPrivate()));
+        TestAuthority.write(file, "CERTIFICATE", nameless.getEncoded());
+        assertThatThrownBy(() -> CertifiedKey.read(file.toString(), server.key().toString()))
+                .hasMessageContainingAll(file.toString(), "empty subject", "reissue it");
     }
 }

@@ -134,6 +134,7 @@ public final class Dialer {
         EventLoops.probing().forEach(option -> bootstrap.option(option, PROBE_SECONDS));
         return bootstrap
                 .channel(eventLoops.outgoingType())
+                .localAddress(eventLoops.source())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
     }

@@ -13,6 +13,7 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.TlsException;
+import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -21,6 +22,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.codec.http.HttpMethod;
 import java.net.InetAddress;
+import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
@@ -245,6 +247,15 @@ final class HashKvClient implements AutoCloseable {
                 ? NettyChannelBuilder.forAddress(eventLoops.file(url.address()))
                         .channelType(eventLoops.outgoingFileType())
                 : NettyChannelBuilder.forAddress(host, url.port()).channelType(eventLoops.outgoingType());
+        var source = eventLoops.source();
+        if (source != null && !url.isSocketFile()) {
+            builder.localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
+                @Override
+                public SocketAddress createSocketAddress(SocketAddress remote, Attributes attributes) {
+                    return source;
+                }
+            });
+        }
         if (url.isSecure()) {
             builder.sslContext(tls.forGrpc()).overrideAuthority(tls.nameOf(url.host()));
         } else {

@@ -24,7 +24,7 @@ record PeerContext(
         Executor files) {
     /// Creates a client that drops idle connections shortly before the peer would.
     PeerHttpClient newHttpClient(EventLoop loop) {
-        return new PeerHttpClient(dialer, loop, options.silenceNanos() / 10 * 9);
+        return new PeerHttpClient(dialer, loop, options.peerSilenceNanos() / 10 * 9);
     }
 
     RequestFactory requests() {

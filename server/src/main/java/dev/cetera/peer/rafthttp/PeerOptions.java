@@ -2,6 +2,7 @@ package dev.cetera.peer.rafthttp;
 
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -24,6 +25,9 @@ public record PeerOptions(
         int postedBytes,
         long queuedBytes,
         Supplier<Version> release) {
+    /// etcd's default and minimum timeout of peer connections.
+    private static final long DEFAULT_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     public PeerOptions {
         advertised = List.copyOf(advertised);
     }
@@ -33,7 +37,7 @@ public record PeerOptions(
         return new PeerOptions(
                 advertised,
                 TimeUnit.SECONDS.toNanos(1) + electionNanos,
-                TimeUnit.SECONDS.toNanos(5),
+                DEFAULT_SILENCE_NANOS,
                 TimeUnit.MILLISECONDS.toNanos(100),
                 TimeUnit.SECONDS.toNanos(4),
                 64 << 20,
@@ -45,6 +49,18 @@ public record PeerOptions(
     public PeerOptions withRelease(Supplier<Version> presented) {
         return new PeerOptions(
                 advertised, dialNanos, silenceNanos, retryNanos, probeNanos, postedBytes, queuedBytes, presented);
+    }
+
+    /// Returns a copy that tolerates silence for the longer of two timeouts, and at least for the default.
+    public PeerOptions withTimeouts(Duration read, Duration write) {
+        long longest = Math.max(DEFAULT_SILENCE_NANOS, Math.max(read.toNanos(), write.toNanos()));
+        // Multiples of the timeout must not overflow.
+        return withSilenceNanos(Math.min(longest, TimeUnit.DAYS.toNanos(365)));
+    }
+
+    /// How long a peer can be assumed to tolerate silence. Its timeout may be the default although ours is longer.
+    long peerSilenceNanos() {
+        return Math.min(silenceNanos, DEFAULT_SILENCE_NANOS);
     }
 
     PeerOptions withSilenceNanos(long nanos) {

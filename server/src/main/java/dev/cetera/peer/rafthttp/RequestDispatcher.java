@@ -133,7 +133,7 @@ final class RequestDispatcher {
         Attachment(Responder responder, Peer peer, StreamType kind, PeerContext around) {
             var options = around.options();
             stream = new OutgoingStream(
-                    responder.ctx().channel(), kind, options.queuedBytes(), options.silenceNanos() / 3);
+                    responder.ctx().channel(), kind, options.queuedBytes(), options.peerSilenceNanos() / 3);
             peer.attach(kind, stream);
         }
 

@@ -14,12 +14,14 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.peer.client.HttpPeerClient;
 import dev.cetera.raft.Message;
+import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.ServerTls;
 import dev.cetera.tls.ServerTls.Protocols;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Signed;
 import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TlsPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Members that call each other by TLS.
 class SecurePeersTest {
     private static final Duration SOON = Duration.ofSeconds(20);
-    private static final ServerTls.Rules RULES = new ServerTls.Rules("", PeerAddress.MUST_BE_NAMED);
+    private static final ServerTls.Rules RULES = new ServerTls.Rules(AllowedNames.ANY, PeerAddress.MUST_BE_NAMED);
 
     @TempDir
     Path directory;
@@ -61,11 +63,11 @@ class SecurePeersTest {
     }
 
     private ClientTls dialing(Signed shown) throws IOException {
-        return ClientTls.open(shown.side(authority.file()), List.of(), "", "");
+        return ClientTls.open(shown.side(authority.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
     private ServerTls accepting(ServerTls.Rules rules) throws IOException {
-        return ServerTls.open(own.side(authority.file()), List.of(), rules);
+        return ServerTls.open(own.side(authority.file()), TlsPolicy.DEFAULT, rules);
     }
 
     private TestMember member(long id) throws IOException {
@@ -158,7 +160,7 @@ class SecurePeersTest {
 
     @Test
     void oneWithAnotherNameIsRefused() throws IOException {
-        var server = server(new ServerTls.Rules("other", PeerAddress.ANY));
+        var server = server(new ServerTls.Rules(new AllowedNames(List.of("other"), List.of()), PeerAddress.ANY));
 
         assertThatThrownBy(() ->
                         calls(own).members(at(server).peerUrls().getFirst()).get(20, TimeUnit.SECONDS))
@@ -169,7 +171,7 @@ class SecurePeersTest {
     void aServerOfAnotherAuthorityIsNotAsked() throws IOException {
         var server = server(RULES);
         var stranger = new TestAuthority(directory, "other");
-        var tls = ClientTls.open(own.side(stranger.file()), List.of(), "", "");
+        var tls = ClientTls.open(own.side(stranger.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         var calls = new HttpPeerClient(eventLoops, tls, 1000, () -> 0xc1);
         opened.add(calls);
 

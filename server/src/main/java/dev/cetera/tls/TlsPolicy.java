@@ -1,0 +1,74 @@
+package dev.cetera.tls;
+
+import dev.cetera.golang.GoStrconv;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The TLS versions and cipher suites of all connections of a member. Immutable.
+public final class TlsPolicy {
+    private static final String TLS_12 = "TLSv1.2";
+    private static final String TLS_13 = "TLSv1.3";
+
+    /// Both versions with all secure suites.
+    public static final TlsPolicy DEFAULT = new TlsPolicy(List.of(TLS_13, TLS_12), List.of());
+
+    private final List<String> protocols;
+    private final List<String> suites;
+
+    private TlsPolicy(List<String> protocols, List<String> suites) {
+        this.protocols = protocols;
+        this.suites = suites;
+    }
+
+    /// A list of suites is exclusive: a version of which it names no suite is off. The exception is TLS 1.3 when
+    /// `maxVersion` names it.
+    ///
+    /// @param suites     by Go's or IANA's names; empty for all secure ones
+    /// @param minVersion `TLS1.2`, `TLS1.3` or empty
+    /// @param maxVersion the same
+    /// @throws TlsException with etcd's message, if a name is unknown or the settings leave no version
+    public static TlsPolicy of(List<String> suites, String minVersion, String maxVersion) throws TlsException {
+        GoCiphers.check(suites);
+        boolean allows12 = !isTls13(minVersion);
+        boolean demands13 = isTls13(maxVersion);
+        boolean allows13 = demands13 || maxVersion.isEmpty();
+        if (!allows12 && !allows13) {
+            throw new TlsException("min version (" + minVersion + ") is greater than max version (" + maxVersion + ")");
+        }
+        if (!allows12 && !suites.isEmpty()) {
+            throw new TlsException("cipher suites cannot be configured when only TLS1.3 is enabled");
+        }
+        boolean names13 = suites.stream().anyMatch(GoCiphers.TLS_13::contains);
+        boolean uses12 = allows12 && (suites.isEmpty() || !GoCiphers.TLS_13.containsAll(suites));
+        boolean uses13 = allows13 && (suites.isEmpty() || names13 || demands13);
+        if (!uses12 && !uses13) {
+            throw new TlsException("--cipher-suites names only suites of TLS1.3, which --tls-max-version excludes");
+        }
+        var offered = new ArrayList<>(suites);
+        if (uses13 && !names13 && !suites.isEmpty()) {
+            offered.addAll(0, GoCiphers.TLS_13);
+        }
+        return new TlsPolicy(
+                uses12 && uses13 ? DEFAULT.protocols : List.of(uses13 ? TLS_13 : TLS_12), List.copyOf(offered));
+    }
+
+    private static boolean isTls13(String version) throws TlsException {
+        return switch (version) {
+            case "", "TLS1.2" -> false;
+            case "TLS1.3" -> true;
+            default ->
+                throw new TlsException(
+                        "unexpected TLS version " + GoStrconv.quote(version) + " (must be one of: TLS1.2, TLS1.3)");
+        };
+    }
+
+    /// By the JDK's names.
+    List<String> protocols() {
+        return protocols;
+    }
+
+    /// Empty for all secure ones.
+    List<String> suites() {
+        return suites;
+    }
+}

@@ -1,0 +1,165 @@
+package dev.cetera.embed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.config.Config;
+import dev.cetera.net.EventLoops;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The effect of the listener flags on a running member.
+final class ListenerSettingsTest {
+    private static final RangeRequest GET =
+            RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+
+    @TempDir
+    private Path dir;
+
+    private TestAuthority authority;
+
+    @BeforeEach
+    void sign() {
+        authority = new TestAuthority(dir, "ca");
+    }
+
+    private Cetera start(String... more) throws Exception {
+        var own = authority.sign("own", Wish.of("own", "IP:127.0.0.1"));
+        var flags = new ArrayList<>(List.of(
+                "--data-dir=" + dir.resolve("data"),
+                "--cert-file=" + own.certificate(),
+                "--key-file=" + own.key(),
+                "--listen-peer-urls=http://127.0.0.1:0",
+                "--listen-client-urls=http://127.0.0.1:0",
+                "--advertise-client-urls=http://127.0.0.1:1"));
+        flags.addAll(List.of(more));
+        var member = Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {});
+        member.awaitServing(60_000);
+        return member;
+    }
+
+    private int http(String scheme, InetSocketAddress at, String path) throws Exception {
+        var tls = (JdkSslContext) SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(authority.certificate())
+                .build();
+        var request = HttpRequest.newBuilder(URI.create(scheme + "://127.0.0.1:" + at.getPort() + path));
+        if (path.startsWith("/v3")) {
+            request.POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"YQ==\"}"));
+        }
+        try (var client = HttpClient.newBuilder().sslContext(tls.context()).build()) {
+            return client.send(request.build(), BodyHandlers.discarding()).statusCode();
+        }
+    }
+
+    private boolean servesGrpc(String scheme, InetSocketAddress at) throws IOException {
+        var builder = NettyChannelBuilder.forAddress("127.0.0.1", at.getPort());
+        var tls = GrpcSslContexts.forClient()
+                .trustManager(authority.certificate())
+                .build();
+        var channel = (scheme.equals("https") ? builder.sslContext(tls) : builder.usePlaintext()).build();
+        try {
+            return KVGrpc.newBlockingStub(channel).range(GET).hasHeader();
+        } catch (StatusRuntimeException refused) {
+            return false;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void httpUrlsSeparateHttpFromGrpc() throws Exception {
+        var both = "=http://127.0.0.1:0,https://127.0.0.1:0";
+        try (var member = start("--listen-client-urls" + both, "--listen-client-http-urls" + both)) {
+            var grpc = member.clientAddresses().getFirst();
+            var http = member.clientAddresses().getLast();
+            for (var scheme : List.of("http", "https")) {
+                assertThat(servesGrpc(scheme, grpc)).isTrue();
+                assertThat(servesGrpc(scheme, http)).isFalse();
+                assertThat(http(scheme, http, "/version")).isEqualTo(200);
+                assertThat(http(scheme, http, "/v3beta/kv/range")).isEqualTo(200);
+            }
+            assertThatThrownBy(() -> http("http", grpc, "/version")).isInstanceOf(IOException.class);
+            assertThat(http("https", grpc, "/version")).isEqualTo(415);
+        }
+    }
+
+    @Test
+    void oneAddressCannotBeInBothLists() {
+        var url = "=http://127.0.0.1:1";
+        assertThatThrownBy(() -> start("--listen-client-urls" + url, "--listen-client-http-urls" + url))
+                .hasMessageStartingWith("cannot bind both --listen-client-urls and --listen-client-http-urls");
+    }
+
+    @Test
+    void theGatewayCanBeTurnedOff() throws Exception {
+        try (var member = start("--enable-grpc-gateway=false")) {
+            var address = member.clientAddresses().getFirst();
+            assertThat(http("http", address, "/v3beta/kv/range")).isEqualTo(404);
+            assertThat(http("http", address, "/version")).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void reusePortSharesAllPortsWithOtherSockets() throws Exception {
+        try (var client = ServerSocketChannel.open();
+                var peer = ServerSocketChannel.open();
+                var metrics = ServerSocketChannel.open()) {
+            var clientUrls = "--listen-client-urls=" + shared(client);
+            assertThatThrownBy(() -> start(clientUrls)).hasMessageContaining("address already in use");
+            try (var member = start(
+                    clientUrls,
+                    "--listen-peer-urls=" + shared(peer),
+                    "--listen-metrics-urls=" + shared(metrics),
+                    "--socket-reuse-port")) {
+                client.close();
+                assertThat(servesGrpc("http", member.clientAddresses().getFirst()))
+                        .isTrue();
+            }
+        }
+    }
+
+    private static String shared(ServerSocketChannel socket) throws IOException {
+        socket.setOption(StandardSocketOptions.SO_REUSEPORT, true).bind(new InetSocketAddress("127.0.0.1", 0));
+        return "http://127.0.0.1:" + socket.socket().getLocalPort();
+    }
+
+    @Test
+    void theLocalAddressAndTheStreamLimitFollowTheirFlags() throws IOException {
+        var urls = "--initial-advertise-peer-urls=http://127.0.0.1:1,http://a.test:1,http://192.0.2.7:1";
+        try (var eventLoops = EventLoops.best()) {
+            var plain = new Listeners(Config.ofFlags(urls), eventLoops);
+            var set = new Listeners(
+                    Config.ofFlags(urls, "--feature-gates=SetMemberLocalAddr=true", "--max-concurrent-streams=7"),
+                    eventLoops);
+            assertThat(plain.source()).isNull();
+            assertThat(set.source()).isEqualTo(InetAddress.ofLiteral("192.0.2.7"));
+            assertThat(plain.clients().getFirst().options().maxStreams()).isEqualTo(Integer.MAX_VALUE);
+            assertThat(set.clients().getFirst().options().maxStreams()).isEqualTo(7);
+        }
+    }
+}
