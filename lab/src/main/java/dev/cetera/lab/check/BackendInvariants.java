@@ -6,16 +6,21 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Membership;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// Checks the invariants of each member's backend on its own, because [ReplicaConsistency] cannot detect an error that
 /// all members share.
@@ -23,6 +28,7 @@ import java.util.TreeSet;
 /// - After a finished compaction, only the newest change of each key remains at or below its revision, and no tombstone
 ///   remains except at exactly that revision.
 /// - Bucket `members` lists exactly the current members.
+/// - Bucket `meta` has the keys that etcd of the cluster version expects.
 public final class BackendInvariants {
     private BackendInvariants() {}
 
@@ -30,11 +36,24 @@ public final class BackendInvariants {
     ///
     /// @param members of the cluster, after the same entries
     /// @return the first fault, in a sentence
-    public static Optional<String> fault(Backend backend, List<Member> members) throws IOException {
+    public static Optional<String> fault(Backend backend, Membership members) throws IOException {
         try (var snapshot = backend.snapshot()) {
             var left = leftBehind(snapshot);
-            return left.isPresent() ? left : wrongMembers(snapshot, members);
+            var wrong = left.isPresent() ? left : wrongMembers(snapshot, members.members());
+            return wrong.isPresent() ? wrong : wrongMeta(snapshot, members.version());
         }
+    }
+
+    private static Optional<String> wrongMeta(Snapshot snapshot, @Nullable Version version) throws IOException {
+        var stored = snapshot.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
+        var found = stored == null ? null : new String(stored, UTF_8);
+        var wanted = version != null && Feature.STORAGE_VERSION.in(version) ? version.text() : null;
+        if (!Objects.equals(found, wanted)) {
+            return Optional.of("the storage version is " + found + " at cluster version " + version);
+        }
+        return (snapshot.get(Bucket.META, MetaKey.TERM.bytes()) != null) == Feature.RAFT_META_KEYS.in(version)
+                ? Optional.empty()
+                : Optional.of("the meta key term does not suit cluster version " + version);
     }
 
     private static Optional<String> leftBehind(Snapshot snapshot) throws IOException {

@@ -27,7 +27,8 @@ final class AuthProbes {
 
     /// All requests about users and roles, but that for a token.
     private static final List<FieldDescriptor> ADMINISTRATION = InternalRaftRequest.getDescriptor().getFields().stream()
-            .filter(field -> field.getName().startsWith("auth_"))
+            .filter(field ->
+                    field.getName().startsWith("auth_") && !field.getName().equals("auth_status"))
             .toList();
 
     private final Host host;

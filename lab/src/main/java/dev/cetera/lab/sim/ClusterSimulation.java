@@ -1,18 +1,25 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.Settings;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.workload.Profile;
 import dev.cetera.lab.workload.Scheduler;
 import dev.cetera.lab.workload.Workload;
+import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MalformedException;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,6 +60,11 @@ public final class ClusterSimulation {
     /// Of clusters of three and more, every so many begin without their last founder.
     private static final int WITHOUT_ONE = 8;
 
+    /// Of clusters that can be downgraded, one in so many is, in the middle of the faults.
+    private static final int ONCE_DOWNGRADED = 3;
+
+    private final Version release;
+    private final boolean downgrades;
     private final int founders;
     private final boolean lastIsLate;
     private final Random random;
@@ -90,6 +102,8 @@ public final class ClusterSimulation {
     private ClusterSimulation(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         this.founders = members == 3 && Math.floorMod(seed, WITH_ONE_MORE) == WITH_ONE_MORE - 1 ? 4 : members;
         this.lastIsLate = founders > 2 && Math.floorMod(seed, WITHOUT_ONE) == 1;
+        this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
+        this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, ONCE_DOWNGRADED) == 0;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.simLimits = SimLimits.any(child());
@@ -110,7 +124,7 @@ public final class ClusterSimulation {
                 hosts,
                 referenceLog,
                 simLimits.watchLimits().progressIntervalNanos());
-        this.finalChecks = new FinalChecks(referenceLog, eventQueue, workload, simEndpoints, hosts, simLimits);
+        this.finalChecks = new FinalChecks(referenceLog, eventQueue, workload, simEndpoints, hosts, simLimits, release);
         this.faultSchedule = new FaultSchedule(
                 new FaultTarget(), network, simEndpoints, referenceLog, founders, eventQueue, trace, child());
         workload.onSnapshot(finalChecks::snapshot);
@@ -179,8 +193,11 @@ public final class ClusterSimulation {
         if (random.nextInt(ONCE_COMPACTED) == 0) {
             compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
-        if (random.nextInt(ONCE_LEGACY) == 0) {
+        if (random.nextInt(ONCE_LEGACY) == 0 && !Feature.BACKEND_MEMBERSHIP.in(release)) {
             new V2Clients(eventQueue, trace, child(), hosts).askUntil(end);
+        }
+        if (downgrades) {
+            eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
         }
         eventQueue.runUntil(end);
         trace.add("all troubles are over");
@@ -231,6 +248,19 @@ public final class ClusterSimulation {
         }
     }
 
+    /// Asks every member that serves; the request may fail at all of them.
+    private void downgrade() {
+        var request = DowngradeRequest.newBuilder()
+                .setAction(DowngradeRequest.DowngradeAction.ENABLE)
+                .setVersion(VersionPolicy.previous(release).text())
+                .build();
+        for (var host : hosts) {
+            if (host.isUp() && host.services() != null) {
+                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
+            }
+        }
+    }
+
     private Report report() {
         var counts = new Report.Counts();
         workload.tally().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.answered()));
@@ -245,6 +275,8 @@ public final class ClusterSimulation {
                 .add("events", "elections", invariants.elections())
                 .add("events", "snapshots", network.snapshots())
                 .add("events", "members changed", configurations - founders)
+                .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
+                .add("releases", release.shortText(), 1)
                 .add("events", "reads probed", probes.answered())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add(
@@ -316,7 +348,8 @@ public final class ClusterSimulation {
                         .withBeginning(beginning)
                         .withPreVote(simLimits.preVote())
                         .withChecks(false, simLimits.checkNanos()))
-                .withShrinking(SimLimits.SHRINKING);
+                .withShrinking(SimLimits.SHRINKING)
+                .withSettings(Settings.DEFAULTS.with("initial-cluster-release", release.shortText()));
     }
 
     /// A member that comes later is told who the others are.

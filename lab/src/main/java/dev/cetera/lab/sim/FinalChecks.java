@@ -19,6 +19,7 @@ import dev.cetera.node.engine.InFlightCounts;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Version;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -29,6 +30,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +44,6 @@ final class FinalChecks {
 
     /// How much faster or slower than true time the clock of a member may go: twice what it does.
     private static final double CLOCK_RATE = 0.01;
-
-    /// Of the cluster, all of whose members run 3.3 ([SimPeerClient]).
-    private static final String VERSION = "3.3.0";
 
     /// The newest one, and the one that the log goes on from.
     private static final int MOST_SNAPSHOTS = 2;
@@ -63,6 +62,7 @@ final class FinalChecks {
         String why() throws IOException;
     }
 
+    private final Version release;
     private final ReferenceLog referenceLog;
     private final EventQueue eventQueue;
     private final Workload workload;
@@ -92,7 +92,9 @@ final class FinalChecks {
             Workload workload,
             SimEndpoints simEndpoints,
             List<Host> hosts,
-            SimLimits simLimits) {
+            SimLimits simLimits,
+            Version release) {
+        this.release = release;
         this.referenceLog = referenceLog;
         this.eventQueue = eventQueue;
         this.workload = workload;
@@ -205,8 +207,14 @@ final class FinalChecks {
             if (host.services() == null) {
                 return host + " does not serve";
             }
-            if (!host.desk().clusterVersion().equals(VERSION)) {
+            var version = Objects.requireNonNullElse(referenceLog.downgradeTarget(), release.withoutPatch());
+            if (!host.desk().clusterVersion().equals(version.text())) {
                 return host + " takes " + host.desk().clusterVersion() + " for the cluster's version";
+            }
+            if (!host.desk().release().withoutPatch().equals(version)
+                    || host.desk().isDowngrading()) {
+                return host + " presents " + host.desk().release() + "; downgrading: "
+                        + host.desk().isDowngrading();
             }
         }
         return null;
@@ -332,8 +340,7 @@ final class FinalChecks {
             referenceLog.checkAll(host, referenceLog.lastIndex());
             var backend = host.engine().machine().backend();
             backend.commit();
-            var fault =
-                    BackendInvariants.fault(backend, host.engine().membership().members());
+            var fault = BackendInvariants.fault(backend, host.engine().membership());
             ReferenceLog.check(fault.isEmpty(), () -> host + " has a wrong file: " + fault.orElse(""));
             digests.add(ReplicaConsistency.of(host.name, backend));
             checkMemberList(host);

@@ -261,9 +261,10 @@ final class Invariants implements LogView.Listener {
     }
 
     /// A member has started: it goes on with the members as they were after the last entry that its snapshot
-    /// covers.
+    /// covers, or from cluster version 3.6 on, that its backend contains.
     private void checkVoters(Host host) {
-        long index = host.engine().appliedIndex();
+        long index =
+                Math.max(host.engine().appliedIndex(), host.engine().machine().membershipIndex());
         var voters = host.engine().confState().voters();
         ReferenceLog.check(
                 index > referenceLog.lastIndex() || Set.copyOf(voters).equals(referenceLog.membersAt(index)),

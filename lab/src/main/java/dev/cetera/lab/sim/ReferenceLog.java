@@ -18,6 +18,7 @@ import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
@@ -33,6 +34,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -122,6 +124,11 @@ final class ReferenceLog {
     private AuthModel authModel = AuthModel.NOBODY;
     private Set<Long> members = Set.of();
     private final Map<Long, List<String>> peerUrls = new TreeMap<>();
+    private @Nullable Version downgradeTarget;
+
+    /// From this index on members may rebuild the v2 store from the backend, so that its indexes differ.
+    private long v2StoreRebuiltFrom = Long.MAX_VALUE;
+
     private int leasesRevoked;
     private boolean ranOutOfSpace;
 
@@ -300,9 +307,30 @@ final class ReferenceLog {
             case EntryPayload.V3 payload -> {
                 once(payload.id(), entry);
                 var request = payload.request();
-                apply(request);
+                if (Members.concerns(request)) {
+                    applyToCluster(request);
+                } else {
+                    apply(request);
+                }
             }
         }
+    }
+
+    private void applyToCluster(InternalRaftRequest request) {
+        if (request.hasClusterMemberAttrSet()) {
+            var attributes = request.getClusterMemberAttrSet().getMemberAttributes();
+            published.add(new Member.Attributes(attributes.getName(), attributes.getClientUrlsList()).json());
+        } else if (request.hasClusterVersionSet()) {
+            v2StoreRebuiltFrom = Math.min(v2StoreRebuiltFrom, committed.size());
+        } else if (request.getDowngradeInfoSet().getEnabled()) {
+            downgradeTarget = Version.parse(request.getDowngradeInfoSet().getVer());
+        }
+    }
+
+    /// The target of the last downgrade that was enabled; null if there was none.
+    @Nullable
+    Version downgradeTarget() {
+        return downgradeTarget;
     }
 
     private void apply(InternalRaftRequest request) {
@@ -535,7 +563,7 @@ final class ReferenceLog {
                         .toList(),
                 machine.members().now().removed(),
                 machine.alarms().list(),
-                legacyHash(machine.saveLegacy()),
+                index < v2StoreRebuiltFrom ? legacyHash(machine.saveLegacy()) : 0,
                 hash);
         var first = states.putIfAbsent(index, state);
         check(

@@ -81,7 +81,8 @@ final class SimPeerClient implements PeerClient {
     public CompletableFuture<Versions> versions(Member member) {
         return ask(member.peerUrls().getFirst(), (asked, answer) -> {
             var version = asked.engine().membership().version();
-            answer.complete(new Versions("3.3.27", version == null ? "not_decided" : version.text()));
+            answer.complete(
+                    new Versions(asked.engine().release().text(), version == null ? "not_decided" : version.text()));
         });
     }
 

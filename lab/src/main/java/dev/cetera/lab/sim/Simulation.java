@@ -415,8 +415,7 @@ public final class Simulation {
         check(difference == null, String.valueOf(difference));
         checkHistory(member);
         member.machine().backend().commit();
-        var fault = BackendInvariants.fault(
-                member.machine().backend(), member.membership().members());
+        var fault = BackendInvariants.fault(member.machine().backend(), member.membership());
         check(fault.isEmpty(), fault.orElse(""));
     }
 

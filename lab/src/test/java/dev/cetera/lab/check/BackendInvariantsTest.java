@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Membership;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +53,7 @@ class BackendInvariantsTest {
     private Optional<String> fault(Member... members) throws IOException {
         backend.consistentIndex(7);
         backend.commit();
-        return BackendInvariants.fault(backend, List.of(members));
+        return BackendInvariants.fault(backend, new Membership(List.of(members), Set.of(), null));
     }
 
     private static Member member(long id) {
