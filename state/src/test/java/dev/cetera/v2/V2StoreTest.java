@@ -337,10 +337,10 @@ final class V2StoreTest {
             assertUnreadable("{\"Root\":{\"Children\":{\"" + name + "\":{}}}}", "invalid name");
         }
         var deep = "{\"Root\":" + "{\"Children\":{\"a\":".repeat(3000) + "{}" + "}}".repeat(3000) + "}";
-        assertUnreadable(deep, "deeper than its text");
+        assertUnreadable(deep, "deeper than its size");
         assertUnreadable(
                 "{\"Root\":{\"ExpireTime\":\"+999999999-12-31T23:59:59Z\",\"Children\":{}}}",
-                "a time that Go can't write");
+                "an invalid timestamp");
     }
 
     // ---- bytes that are not UTF-8 ----

@@ -32,11 +32,22 @@ final class GapWriter implements AutoCloseable {
         ROUND_ROBIN
     }
 
+    /// The time between two acknowledgements.
+    ///
+    /// @param member the index of the member that held a put longest in that time
+    record Gap(Duration length, int member) {
+        static final Gap NONE = new Gap(Duration.ZERO, 0);
+
+        Gap max(Gap other) {
+            return other.length.compareTo(length) > 0 ? other : this;
+        }
+    }
+
     private final List<RawConnection> connections;
     private final Routing routing;
     private final Thread thread;
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicReference<Duration> longestGap = new AtomicReference<>(Duration.ZERO);
+    private final AtomicReference<Gap> longestGap = new AtomicReference<>(Gap.NONE);
     private volatile boolean closed;
 
     /// Starts to write to the member at index `first`.
@@ -49,22 +60,31 @@ final class GapWriter implements AutoCloseable {
     private void write(int first) {
         int current = first;
         long last = System.nanoTime();
+        var slowestPut = Gap.NONE;
         while (!closed) {
-            boolean moveOn = routing == Routing.ROUND_ROBIN;
-            try {
-                var _ = connections.get(current).kv(DEADLINE).put(PUT);
-                long now = System.nanoTime();
-                var gap = Duration.ofNanos(now - last);
-                longestGap.updateAndGet(longest -> gap.compareTo(longest) > 0 ? gap : longest);
+            long sent = System.nanoTime();
+            boolean succeeded = put(current);
+            long now = System.nanoTime();
+            slowestPut = slowestPut.max(new Gap(Duration.ofNanos(now - sent), current));
+            if (succeeded) {
+                longestGap.accumulateAndGet(new Gap(Duration.ofNanos(now - last), slowestPut.member()), Gap::max);
+                slowestPut = Gap.NONE;
                 last = now;
                 acknowledged.incrementAndGet();
-            } catch (StatusRuntimeException _) {
-                moveOn = true;
             }
-            if (moveOn) {
+            if (!succeeded || routing == Routing.ROUND_ROBIN) {
                 current = (current + 1) % connections.size();
             }
             LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    private boolean put(int member) {
+        try {
+            var _ = connections.get(member).kv(DEADLINE).put(PUT);
+            return true;
+        } catch (StatusRuntimeException _) {
+            return false;
         }
     }
 
@@ -77,8 +97,8 @@ final class GapWriter implements AutoCloseable {
     }
 
     /// Returns the longest gap that has ended since the previous call.
-    Duration takeLongestGap() {
-        return longestGap.getAndSet(Duration.ZERO);
+    Gap takeLongestGap() {
+        return longestGap.getAndSet(Gap.NONE);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.cetera.lab.upgrade;
 
+import dev.cetera.lab.upgrade.GapWriter.Gap;
+import java.util.Objects;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
@@ -28,12 +30,11 @@ final class RollingUpgrade {
         NEW
     }
 
-    /// One restart, and the longest write gap of each kind of client.
-    record Step(String description, Map<Routing, Duration> gaps) {
-        Duration longestGap() {
-            return Collections.max(gaps.values());
-        }
-    }
+    /// One restart.
+    ///
+    /// @param longestGap of the sticky clients. The round-robin client is only described, because it also meets the
+    ///     stalls of old members that a sticky client has left
+    record Step(String description, Duration longestGap) {}
 
     private final Cluster cluster;
     private final Program from;
@@ -81,19 +82,27 @@ final class RollingUpgrade {
         member.launch(next);
         member.awaitHealthy(Cluster.PATIENCE);
         var gaps = awaitPutsAndTakeGaps();
-        steps.add(new Step(description + ", then " + cluster.leader().program().name() + " leads", gaps));
+        var text = new StringBuilder(description + ", then " + cluster.leader().program().name() + " leads");
+        gaps.forEach((routing, gap) -> {
+            var holder = cluster.member(gap.member());
+            text.append(routing == Routing.STICKY ? ": " : "; round-robin client: ")
+                    .append(gap.length().toMillis())
+                    .append(" ms at ")
+                    .append(holder == member ? "that member" : holder.program().name());
+        });
+        steps.add(new Step(text.toString(), Objects.requireNonNull(gaps.get(Routing.STICKY)).length()));
     }
 
-    private Map<Routing, Duration> awaitPutsAndTakeGaps() {
+    private Map<Routing, Gap> awaitPutsAndTakeGaps() {
         var targets = writers.stream()
                 .map(writer -> writer.acknowledged() + PUTS_BETWEEN_RESTARTS)
                 .toList();
-        var gaps = new EnumMap<Routing, Duration>(Routing.class);
+        var gaps = new EnumMap<Routing, Gap>(Routing.class);
         for (int i = 0; i < writers.size(); i++) {
             var writer = writers.get(i);
             long target = targets.get(i);
             cluster.eventually("puts are acknowledged", () -> writer.acknowledged() >= target);
-            gaps.merge(writer.routing(), writer.takeLongestGap(), (a, b) -> a.compareTo(b) > 0 ? a : b);
+            gaps.merge(writer.routing(), writer.takeLongestGap(), Gap::max);
         }
         return gaps;
     }

@@ -11,10 +11,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -95,12 +93,7 @@ public final class UpgradeCommand implements Callable<Integer> {
                 steps.stream().map(Step::longestGap).max(Duration::compareTo).orElseThrow();
         out.println(title + ": longest gap " + longest.toMillis() + " ms");
         for (var step : steps) {
-            out.println("    " + step.description() + ": "
-                    + step.gaps().entrySet().stream()
-                            .map(gap ->
-                                    gap.getKey().name().toLowerCase(Locale.ROOT).replace('_', '-') + " "
-                                            + gap.getValue().toMillis() + " ms")
-                            .collect(Collectors.joining(", ")));
+            out.println("    " + step.description());
         }
         boolean withinLimit = longest.toMillis() <= limitMillis;
         if (withinLimit) {
