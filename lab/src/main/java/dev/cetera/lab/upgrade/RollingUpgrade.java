@@ -1,10 +1,9 @@
 package dev.cetera.lab.upgrade;
 
-import dev.cetera.lab.upgrade.GapWriter.Gap;
-import java.util.Objects;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.upgrade.GapWriter.Gap;
 import dev.cetera.lab.upgrade.GapWriter.Routing;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /// One rolling upgrade of a cluster of three under writes. One sticky client starts on each member, and one more
 /// client sends each put to the next member, so it also meets every member that is starting.
@@ -82,7 +82,8 @@ final class RollingUpgrade {
         member.launch(next);
         member.awaitHealthy(Cluster.PATIENCE);
         var gaps = awaitPutsAndTakeGaps();
-        var text = new StringBuilder(description + ", then " + cluster.leader().program().name() + " leads");
+        var text = new StringBuilder(
+                description + ", then " + cluster.leader().program().name() + " leads");
         gaps.forEach((routing, gap) -> {
             var holder = cluster.member(gap.member());
             text.append(routing == Routing.STICKY ? ": " : "; round-robin client: ")
@@ -90,7 +91,9 @@ final class RollingUpgrade {
                     .append(" ms at ")
                     .append(holder == member ? "that member" : holder.program().name());
         });
-        steps.add(new Step(text.toString(), Objects.requireNonNull(gaps.get(Routing.STICKY)).length()));
+        steps.add(new Step(
+                text.toString(),
+                Objects.requireNonNull(gaps.get(Routing.STICKY)).length()));
     }
 
     private Map<Routing, Gap> awaitPutsAndTakeGaps() {

@@ -566,7 +566,7 @@ public final class Engine implements RaftReceiver {
                 .filter(member -> member.id() != memberId)
                 .toList();
         long active = others.stream()
-                .filter(member -> transport.activeSince(member.id()).isPresent())
+                .filter(member -> transport.receivesFrom(member.id()))
                 .count();
         return initialTickAdvance.ticks(now, others.size(), active);
     }

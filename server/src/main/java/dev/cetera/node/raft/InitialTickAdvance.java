@@ -39,7 +39,7 @@ public final class InitialTickAdvance {
     /// How many ticks of silence the next one counts for: mostly 1.
     ///
     /// @param others      other members that are known
-    /// @param activePeers those of them that can be reached
+    /// @param activePeers those of them whose heartbeats can arrive
     public int ticks(long nowNanos, long others, long activePeers) {
         done = done || nowNanos - untilNanos >= 0;
         found = found || activePeers > 0;

@@ -29,6 +29,12 @@ public interface RaftTransport {
     /// empty if it is unreachable.
     OptionalLong activeSince(long member);
 
+    /// Returns whether heartbeats from `member` can arrive. A member may be reachable well before that, because each
+    /// direction has its own connections.
+    default boolean receivesFrom(long member) {
+        return activeSince(member).isPresent();
+    }
+
     /// A transport for a member that never has peers.
     RaftTransport NONE = new RaftTransport() {
         @Override

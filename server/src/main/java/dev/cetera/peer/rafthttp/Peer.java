@@ -106,6 +106,11 @@ final class Peer {
         return (kind == StreamType.APPEND ? appends : messages).isAttached();
     }
 
+    /// Whether this member reads the stream that carries the peer's heartbeats.
+    boolean isReceiving() {
+        return messageReader.isEstablished();
+    }
+
     OptionalLong activeSince() {
         return status.activeSince();
     }

@@ -257,6 +257,12 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         return peer == null ? OptionalLong.empty() : peer.activeSince();
     }
 
+    @Override
+    public boolean receivesFrom(long member) {
+        var peer = peers.get(member);
+        return peer != null && peer.isReceiving();
+    }
+
     @Nullable
     Peer peer(long id) {
         return peers.get(id);

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends. Confined to its event
-/// loop.
+/// loop, except [#isEstablished].
 final class StreamReader {
     private static final int MAX_REFUSAL = 4096;
 
@@ -37,6 +37,7 @@ final class StreamReader {
     private final EventLoop loop;
     private @Nullable Attempt current;
     private boolean closed;
+    private volatile boolean established;
 
     StreamReader(long peer, StreamType kind, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
@@ -50,6 +51,10 @@ final class StreamReader {
     void start() {
         around.log().info("started streaming with peer " + shown() + " (" + kind.shown + " reader)");
         dial();
+    }
+
+    boolean isEstablished() {
+        return established;
     }
 
     private void dial() {
@@ -158,6 +163,7 @@ final class StreamReader {
             clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
             if (answered == 200) {
                 frames = kind.reader(around.inbound().memberId(), peer);
+                established = true;
                 status.activate();
                 around.log()
                         .merged(
@@ -263,6 +269,7 @@ final class StreamReader {
 
         void stop() {
             over = true;
+            established = false;
             if (channel != null) {
                 var _ = channel.close();
             }

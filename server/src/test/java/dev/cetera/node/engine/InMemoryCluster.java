@@ -222,6 +222,12 @@ public final class InMemoryCluster implements AutoCloseable {
         }
 
         @Override
+        public boolean receivesFrom(long member) {
+            var other = byId(member);
+            return other != null && passes.test(new Way(other, from));
+        }
+
+        @Override
         public OptionalLong activeSince(long member) {
             var other = byId(member);
             return other != null && other.engine != null && passes.test(new Way(from, other))

@@ -386,6 +386,21 @@ class LeadershipTest {
         }
     }
 
+    @Test
+    void aStartingMemberThatCanSendButNotYetReceiveDoesNotDisturbTheLeader() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var follower = cluster.follower();
+            long term = cluster.leader().engine().status().term();
+            follower.kill();
+            follower.start();
+            cluster.passOnly(way -> way.to() != follower);
+            cluster.pass(4_000);
+            cluster.heal();
+            cluster.pass(5_000);
+            assertThat(cluster.leader().engine().status().term()).isEqualTo(term);
+        }
+    }
+
     // ---- proposals that wait ----
 
     @Test

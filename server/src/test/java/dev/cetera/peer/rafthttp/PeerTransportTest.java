@@ -85,6 +85,8 @@ final class PeerTransportTest {
         assertThat(two.inbound.received).containsExactlyElementsOf(there);
         assertThat(one.inbound.received).containsExactlyElementsOf(back);
         assertThat(one.peers.activeSince(2)).isPresent();
+        await("the stream from 2 is read", SOON, () -> one.peers.receivesFrom(2));
+        assertThat(one.peers.receivesFrom(3)).isFalse();
         assertThat(one.inbound.timesUnreachable(2)).isZero();
     }
 
