@@ -84,6 +84,7 @@ final class Posix {
         static final MethodHandle FCNTL = variadic("fcntl", 2, FunctionDescriptor.of(INT, INT, INT, POINTER));
         static final MethodHandle MMAP = plain("mmap", FunctionDescriptor.of(LONG, LONG, LONG, INT, INT, INT, LONG));
         static final MethodHandle MUNMAP = plain("munmap", FunctionDescriptor.of(INT, LONG, LONG));
+        static final MethodHandle MLOCK = plain("mlock", FunctionDescriptor.of(INT, LONG, LONG));
         static final MethodHandle STRERROR = Linker.nativeLinker()
                 .downcallHandle(
                         Linker.nativeLinker().defaultLookup().findOrThrow("strerror"),
@@ -234,6 +235,11 @@ final class Posix {
     private static boolean control(int fd, int command, int number) {
         return !call(state -> (int) Call.FCNTL.invokeExact(state, fd, command, MemorySegment.ofAddress(number)))
                 .failed();
+    }
+
+    /// Reads a mapping's pages and keeps them in memory until it is unmapped.
+    static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
+        checked(call(state -> (int) Call.MLOCK.invokeExact(state, mapping.address(), mapping.byteSize())), path);
     }
 
     /// A shared read-only mapping from the start of the file, unmapped when the arena closes.
