@@ -96,13 +96,18 @@ initial-cluster: default=http://localhost:2380
 initial-cluster-state: new
 # Makes cluster and member IDs differ from those of other clusters.
 initial-cluster-token: etcd-cluster
+# etcd release of a new cluster: 3.3 to 3.7, or latest. Ignored by a member that has data or joins a cluster.
+initial-cluster-release: "3.3"
+# Maximum number of learners, from cluster version 3.6 on.
+max-learners: 1
+# Interval at which the leader checks whether a downgrade is complete, in nanoseconds; 0 disables the check.
+downgrade-check-time: 5000000000
 # Reject membership changes that could cause a loss of quorum.
 strict-reconfig-check: true
 # History to keep, always quoted; "0" keeps all. In periodic mode, "24" is hours and "90m" is a duration. In revision mode,
 # "1000" is a number of revisions.
 auto-compaction-retention: "0"
-# periodic or revision. This key has no default in a file: without it, a numeric retention is ignored and all history is
-# kept, and a duration is rejected.
+# periodic or revision. Without this key, a numeric retention is ignored below release 3.6, and all history is kept.
 auto-compaction-mode: periodic
 # No effect: the v2 API is not implemented.
 enable-v2: true
@@ -182,8 +187,8 @@ log-package-levels: ""
 log-output: default
 # zap for structured logs or capnslog for text; "" selects zap from release 3.5.
 logger: ""
-# Format of structured logs: json or console.
-log-format: json
+# Format of structured logs: json or console. Setting it selects structured logs at any release.
+# log-format: json
 # debug, info, warn, error, panic or fatal.
 log-level: info
 # Any of stderr, stdout, systemd/journal and file paths, or default alone.
@@ -193,7 +198,8 @@ enable-log-rotation: false
 log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 # Times to apply a request and to serve a unary RPC above which a warning is logged, in nanoseconds.
 warning-apply-duration: 100000000
-warning-unary-request-duration: 300000000
+# Unless set, slow RPCs are logged only from release 3.4.
+# warning-unary-request-duration: 300000000
 # Enable profiling without debug logging.
 enable-pprof: false
 # basic, or extensive to add gRPC latency histograms.

@@ -55,6 +55,27 @@ public enum Feature {
 
     // ---- by the presented release ----
 
+    /// `--cors` defaults to `*`.
+    ANY_ORIGIN_BY_DEFAULT(since("3.4.0")),
+
+    /// Slow unary RPCs are logged by default.
+    SLOW_CALL_WARNING(since("3.4.0")),
+
+    /// `--logger` defaults to `zap`.
+    JSON_LOG_BY_DEFAULT(since("3.5.0")),
+
+    /// `--pre-vote` defaults to true.
+    PRE_VOTE_BY_DEFAULT(since("3.5.0")),
+
+    /// `--snapshot-count` defaults to 10,000.
+    SMALL_SNAPSHOT_COUNT(since("3.6.0")),
+
+    /// `auto-compaction-mode` defaults to `periodic` in a configuration file too.
+    PERIODIC_COMPACTION_BY_DEFAULT(since("3.6.0")),
+
+    /// The log says `saved snapshot to disk` instead of `saved snapshot`.
+    SAVED_TO_DISK_MESSAGE(since("3.6.0")),
+
     /// A member catches up with the cluster before it publishes its attributes, so that it knows which form of entry
     /// all members can read.
     CATCH_UP_BEFORE_PUBLISHING(since("3.6.0")),

@@ -12,6 +12,13 @@ class FeatureTest {
     private static final Map<Feature, String> BOUNDARIES = Map.ofEntries(
             Map.entry(Feature.NESTED_TXN, "-3.2.0 +3.3.0 +3.7.0"),
             Map.entry(Feature.CORRUPT_ALARM, "-3.2.0 +3.3.0 +3.7.0"),
+            Map.entry(Feature.ANY_ORIGIN_BY_DEFAULT, "-3.3.0 +3.4.0 +3.7.0"),
+            Map.entry(Feature.SLOW_CALL_WARNING, "-3.3.0 +3.4.0 +3.7.0"),
+            Map.entry(Feature.JSON_LOG_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),
+            Map.entry(Feature.PRE_VOTE_BY_DEFAULT, "-3.4.0 +3.5.0 +3.7.0"),
+            Map.entry(Feature.SMALL_SNAPSHOT_COUNT, "-3.5.0 +3.6.0 +3.7.0"),
+            Map.entry(Feature.PERIODIC_COMPACTION_BY_DEFAULT, "-3.5.0 +3.6.0 +3.7.0"),
+            Map.entry(Feature.SAVED_TO_DISK_MESSAGE, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.LEARNERS, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.UNCHECKED_LEASE_KEYS, "-3.0.0 -3.1.0 +3.2.0 -3.3.0"),
             Map.entry(Feature.MEMBER_BUCKET_REPAIR, "-3.3.0 +3.4.0 +3.7.0"),

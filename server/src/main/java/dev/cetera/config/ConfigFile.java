@@ -131,6 +131,16 @@ final class ConfigFile {
         return section("v3discovery.DiscoveryConfig", prefix, Map.of("client", client), "token");
     }
 
+    /// Whether the first line that is neither blank, a comment nor a `[section]` assigns a variable, as in the files
+    /// that packages install for systemd.
+    static boolean isEnvironmentFile(String text) {
+        return text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("["))
+                .limit(1)
+                .anyMatch(line -> line.matches("(export +)?[A-Z][A-Z0-9_]* *=.*"));
+    }
+
     /// Sets the flags to the values in a file.
     ///
     /// @return the unknown keys

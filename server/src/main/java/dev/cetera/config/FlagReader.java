@@ -98,6 +98,7 @@ final class FlagReader {
         }
         OldNames.resolve(flags, notes);
         FeatureGate.check(flags, notes);
+        checkLogging();
         checkEtcdRules();
         rejectUnsupported();
         noteIgnored();
@@ -110,6 +111,14 @@ final class FlagReader {
         }
         checkLogOutput(flags.text("log-output"));
         var _ = retention(flags);
+        if (!retentionWithoutMode(flags).equals(Retention.ALL)) {
+            notes.add(
+                    new Note(
+                            Weight.WARNING,
+                            "etcdmain",
+                            "auto-compaction-retention is set without auto-compaction-mode: nothing will be"
+                                    + " compacted unless the cluster's release is 3.6 or later; add auto-compaction-mode: periodic"));
+        }
         DefaultHost.fillIn(flags, notes);
         return flags;
     }
@@ -132,7 +141,11 @@ final class FlagReader {
         // A file has to name the mode; only flags have one by default.
         flags.putDefault("auto-compaction-mode", "");
         try {
-            var text = Files.readString(Path.of(path));
+            var text = YamlDocument.decode(Files.readAllBytes(Path.of(path)));
+            if (ConfigFile.isEnvironmentFile(text)) {
+                throw contradiction(path + " is a file of environment variables, not YAML: load it into the environment"
+                        + " (EnvironmentFile= in a systemd unit) and omit --config-file");
+            }
             for (var strange : ConfigFile.read(text, flags)) {
                 notes.add(new Note(
                         Weight.WARNING,
@@ -144,7 +157,8 @@ final class FlagReader {
         } catch (AccessDeniedException _) {
             throw contradiction("open " + path + ": permission denied");
         } catch (CharacterCodingException _) {
-            throw contradiction("error converting YAML to JSON: yaml: " + path + " is not in UTF-8");
+            throw contradiction("error converting YAML to JSON: yaml: " + path
+                    + " is neither UTF-8 nor UTF-16 with a byte order mark");
         } catch (InvalidPathException _) {
             throw contradiction("open " + path + ": invalid argument");
         } catch (IOException bad) {
@@ -298,6 +312,19 @@ final class FlagReader {
         }
     }
 
+    private void checkLogging() throws ConflictException {
+        // With zap, etcd 3.4 takes files and lists under the old name too.
+        if (flags.text("logger").equals("zap") && flags.isChanged("log-output") && !flags.isChanged("log-outputs")) {
+            flags.put("log-outputs", flags.text("log-output"));
+            flags.put("log-output", "default");
+        }
+        try {
+            var _ = LogOptions.of(Settings.of(flags));
+        } catch (IllegalArgumentException invalid) {
+            throw contradiction(message(invalid));
+        }
+    }
+
     private static void checkLogOutput(String text) throws FatalConfigException {
         if (!List.of("default", "stdout", "stderr").contains(text)) {
             throw new FatalConfigException(
@@ -316,7 +343,8 @@ final class FlagReader {
     }
 
     /// A plain number counts hours or revisions. Anything else is a duration, whose nanoseconds count revisions in
-    /// revision mode. Only a configuration file can leave the mode empty, and then a plain number is ignored.
+    /// revision mode. A configuration file can leave the mode empty: a duration is then a period, and for a plain
+    /// number see [#retentionWithoutMode].
     static Retention retention(Flags flags) throws FatalConfigException {
         var mode = flags.text("auto-compaction-mode");
         var text = flags.text("auto-compaction-retention");
@@ -345,11 +373,15 @@ final class FlagReader {
         if (value == 0) {
             return Retention.ALL;
         }
-        return switch (mode) {
-            case PERIODIC -> new Retention.Period(value);
-            case REVISION -> new Retention.Revisions(value);
-            default -> throw new FatalConfigException("unsupported compaction mode " + mode);
-        };
+        return mode.equals(REVISION) ? new Retention.Revisions(value) : new Retention.Period(value);
+    }
+
+    /// The retention that a plain number without a mode means from etcd 3.6 on. Earlier releases ignore that number.
+    static Retention retentionWithoutMode(Flags flags) {
+        long hours = FlagValues.decimal(flags.text("auto-compaction-retention")).orElse(0);
+        return hours > 0 && flags.text("auto-compaction-mode").isEmpty()
+                ? new Retention.Period(TimeUnit.HOURS.toNanos(Math.min(hours, MAX_HOURS)))
+                : Retention.ALL;
     }
 
     private void rejectUnsupported() throws FatalConfigException {
@@ -364,6 +396,16 @@ final class FlagReader {
         if (flags.durationNanos(name) < 0) {
             throw new FatalConfigException("--" + OldNames.given(flags, name) + "=" + flags.text(name)
                     + " is negative, expected 0s (never) or more");
+        }
+        for (var tuning : List.of(
+                "backend-batch-interval",
+                "backend-batch-limit",
+                "compaction-batch-limit",
+                "compaction-sleep-interval")) {
+            if (flags.text(tuning).matches("-.*[1-9].*")) {
+                throw new FatalConfigException("--" + OldNames.given(flags, tuning) + "=" + flags.text(tuning)
+                        + " is negative, expected 0 (the default) or more");
+            }
         }
         limited("max-txn-ops", Integer.MAX_VALUE);
         limited("max-request-bytes", MAX_REQUEST_BYTES);

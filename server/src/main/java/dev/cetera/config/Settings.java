@@ -24,8 +24,11 @@ public final class Settings {
     private final Map<String, Entry> entries;
     /// Whether each flag was given, including the flags that are not settings.
     private final Map<String, Boolean> given;
+    /// See [FlagReader#retentionWithoutMode].
+    final Retention retentionWithoutMode;
 
-    private Settings(Map<String, Entry> entries, Map<String, Boolean> given) {
+    private Settings(Map<String, Entry> entries, Map<String, Boolean> given, Retention retentionWithoutMode) {
+        this.retentionWithoutMode = retentionWithoutMode;
         this.entries = entries;
         this.given = given;
     }
@@ -39,7 +42,10 @@ public final class Settings {
                 entries.put(spec.name(), parse(spec, flags.text(spec.name())));
             }
         }
-        return new Settings(entries, given);
+        return new Settings(
+                entries,
+                given,
+                flags.isSet("auto-compaction-retention") ? FlagReader.retentionWithoutMode(flags) : Retention.ALL);
     }
 
     /// Returns a copy with one setting changed.
@@ -52,7 +58,7 @@ public final class Settings {
         changed.put(spec.name(), parse(spec, value));
         var nowGiven = new TreeMap<>(given);
         nowGiven.put(spec.name(), true);
-        return new Settings(changed, nowGiven);
+        return new Settings(changed, nowGiven, retentionWithoutMode);
     }
 
     /// Whether an argument, a variable, the configuration file or [#with] gave a flag, even with its default value.
@@ -98,6 +104,16 @@ public final class Settings {
     /// Returns the value of a duration flag.
     public Duration duration(String flag) {
         return value(flag, Duration.class);
+    }
+
+    /// Returns the nanoseconds of a duration flag, or of its default if the value is not positive.
+    public long positiveNanos(String flag) {
+        var value = duration(flag);
+        var spec = entry(flag).spec();
+        return (value.isPositive()
+                        ? value
+                        : (Duration) parse(spec, spec.fallback()).value())
+                .toNanos();
     }
 
     /// Returns the sorted value of a URL list flag.

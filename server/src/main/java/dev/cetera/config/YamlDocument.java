@@ -3,6 +3,9 @@ package dev.cetera.config;
 import dev.cetera.config.FlagValues.BadLiteral;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,6 +68,15 @@ final class YamlDocument {
         record Items(List<Value> all) implements Value {}
 
         record Fields(Map<String, Value> all) implements Value {}
+    }
+
+    /// Decodes a file as YAML prescribes: as UTF-16 if it begins with that byte order mark, and otherwise as UTF-8. The
+    /// mark is removed.
+    static String decode(byte[] bytes) throws CharacterCodingException {
+        int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
+        var charset = mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        var text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
     /// The first document of a text.

@@ -4,6 +4,7 @@ import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Profiling;
+import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Url;
 import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.json.Gateway;
@@ -196,8 +197,8 @@ public final class Cetera implements AutoCloseable {
         } catch (BindFailure failed) {
             throw new CompletionException(failed);
         }
-        if (!config.web().origins().isEmpty()) {
-            LOG.info("cors = " + String.join(",", config.web().origins()));
+        if (!web().origins().isEmpty()) {
+            LOG.info("cors = " + String.join(",", web().origins()));
         }
         LOG.info("ready to serve client requests");
         describeServing(client.addresses().iterator());
@@ -286,7 +287,7 @@ public final class Cetera implements AutoCloseable {
 
     /// What stands before the pages of the client port.
     private List<ChannelHandler> front(Gateway gateway) {
-        var handlers = new ArrayList<>(CorsAndHostFilter.guards(config.web()));
+        var handlers = new ArrayList<>(CorsAndHostFilter.guards(web()));
         if (config.settings().bool("enable-grpc-gateway")) {
             handlers.add(gateway.newHandler());
         }
@@ -303,6 +304,14 @@ public final class Cetera implements AutoCloseable {
         }
     }
 
+    private ReleaseDefaults defaults() {
+        return new ReleaseDefaults(config.settings(), release.get());
+    }
+
+    private Config.Web web() {
+        return defaults().web(config.web());
+    }
+
     private void describe() {
         var raft = config.raft();
         MEMBER_LOG.info("name = " + config.name());
@@ -313,7 +322,7 @@ public final class Cetera implements AutoCloseable {
         }
         MEMBER_LOG.info("heartbeat = " + raft.heartbeatMillis() + "ms");
         MEMBER_LOG.info("election = " + raft.electionMillis() + "ms");
-        MEMBER_LOG.info("snapshot count = " + Long.toUnsignedString(raft.snapshotCount()));
+        MEMBER_LOG.info("snapshot count = " + Long.toUnsignedString(defaults().snapshotCount(raft.snapshotCount())));
         MEMBER_LOG.info("advertise client URLs = " + join(config.addresses().advertiseClient()));
         if (isNew() && config.clustering().beginning() == Beginning.FOUND) {
             MEMBER_LOG.info(

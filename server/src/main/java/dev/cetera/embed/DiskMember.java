@@ -86,7 +86,8 @@ final class DiskMember implements NodeFactory.Running {
         MemberRuntime member = null;
         boolean started = false;
         try {
-            member = MemberRuntime.start(reclaimer.disk(), settings, changed, around);
+            var tuning = new Tuning(config.settings());
+            member = MemberRuntime.start(tuning.disk(reclaimer.disk()), settings, changed, tuning.environment(around));
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
             var watches = watches(member, feed, config, limits);

@@ -3,18 +3,16 @@ package dev.cetera.embed;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
-import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Note;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
-import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
 import dev.cetera.tls.ServerNames;
-import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -109,23 +107,29 @@ public final class Main {
 
     private int serve(Config config, List<Note> notes, SystemdNotifier manager) {
         var logging = config.logging();
-        var logs = switch (logging.output()) {
-            case DEFAULT -> Logs.install(err, manager.errorsReader());
-            case STDERR -> Logs.install(err, Logs.Reader.ANYBODY);
-            case STDOUT -> Logs.install(out, Logs.Reader.ANYBODY);
-        };
+        var setup = new LogSetup(config);
+        var release = DiskMember.estimateRelease(config);
+        Logs logs;
+        try {
+            logs = setup.install(out, err, manager.errorsReader(), release);
+        } catch (IOException failed) {
+            var fallback = Logs.install(err, manager.errorsReader());
+            LOG.critical(String.valueOf(failed.getMessage()));
+            fallback.flush();
+            return EXIT_FATAL;
+        }
         notes.stream().filter(note -> note.moment() == Moment.READING).forEach(Main::log);
-        logs.level(logging.verbosity() == Verbosity.DEBUG ? LogLevel.DEBUG : LogLevel.INFO);
+        logs.level(setup.level());
         if (!logging.packageLevels().isEmpty()) {
             var wrong = logs.packageLevels(logging.packageLevels());
             if (wrong != null) {
                 LOG.warning("couldn't parse log level string: " + wrong + ", continuing with default levels");
             }
         }
-        greet();
+        greet(release);
         notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
         try {
-            return serve(config, logs, manager);
+            return serve(config, setup.following(factory, logs), logs, manager);
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();
             return EXIT_FATAL;
@@ -134,7 +138,8 @@ public final class Main {
         }
     }
 
-    private int serve(Config config, Logs logs, SystemdNotifier manager) throws InterruptedException {
+    private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier manager)
+            throws InterruptedException {
         var end = new CompletableFuture<Integer>();
         Signals.handle(signal -> {
             if (!end.complete(EXIT_BY_SIGNAL + signal)) {
@@ -144,7 +149,7 @@ public final class Main {
         Cetera cetera;
         try {
             recognize(Path.of(config.dataDir()));
-            cetera = Cetera.start(config, factory, logs::level, why -> {
+            cetera = Cetera.start(config, nodes, logs::level, why -> {
                 if (why instanceof RemovedException) {
                     end.complete(EXIT_REMOVED);
                 } else {
@@ -174,9 +179,9 @@ public final class Main {
         return failed instanceof IOException told && told.getMessage() != null ? IoErrors.of(told) : failed.toString();
     }
 
-    private static void greet() {
+    private static void greet(Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
-        LOG.info("etcd Version: " + Releases.DEFAULT.text());
+        LOG.info("etcd Version: " + release.text());
         LOG.info("Git SHA: Not provided");
         LOG.info("Go Version: java" + Runtime.version());
         LOG.info("Go OS/Arch: " + CommandLine.platform());

@@ -1,14 +1,18 @@
 package dev.cetera.logs;
 
-import java.io.OutputStream;
-import java.io.PrintStream;
+import dev.cetera.logs.Logs.Format;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.logging.Formatter;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 
@@ -18,22 +22,41 @@ final class LineWriter extends Handler {
     /// Enough for the burst of a start or an election; at a hundred bytes a line under a megabyte.
     private static final int QUEUE = 8192;
 
+    /// Stands for the origin of a record while the format has no use for it.
+    private final Throwable noOrigin = new Throwable();
+
     private sealed interface Item {
-        record Line(LogRecord record) implements Item {}
+        record Line(LogRecord record, Throwable origin) implements Item {}
 
         record Flush(CountDownLatch done) implements Item {}
     }
 
-    private final PrintStream out;
-    private final Formatter format;
+    private final List<LogOutput> outputs;
+    private final LineFormat text;
+    private final StructuredFormat structured = new StructuredFormat(ZoneId.systemDefault());
     private final BlockingQueue<Item> queue = new ArrayBlockingQueue<>(QUEUE);
     private final LongAdder dropped = new LongAdder();
+    private final CountDownLatch released = new CountDownLatch(1);
+    /// The outputs whose last write failed. Confined to the "log" thread.
+    private final Set<LogOutput> failing = new HashSet<>();
     private final Thread thread;
+    private volatile Format format;
 
-    LineWriter(OutputStream out, Formatter format) {
-        this.out = new PrintStream(out, false, java.nio.charset.StandardCharsets.UTF_8);
+    /// Starts the thread.
+    ///
+    /// @param hold how long lines wait for the first call of [#format] or [#flush]
+    LineWriter(List<LogOutput> outputs, LineFormat text, Format format, Duration hold) {
+        noOrigin.setStackTrace(new StackTraceElement[0]);
+        this.outputs = List.copyOf(outputs);
+        this.text = text;
         this.format = format;
-        this.thread = Thread.ofPlatform().name("log").daemon(true).start(this::work);
+        this.thread = Thread.ofPlatform().name("log").daemon(true).start(() -> work(hold));
+    }
+
+    /// Sets the format of all lines that are not written yet.
+    void format(Format next) {
+        format = next;
+        released.countDown();
     }
 
     @Override
@@ -41,7 +64,8 @@ final class LineWriter extends Handler {
         if (!isLoggable(record)) {
             return;
         }
-        if (!queue.offer(new Item.Line(record))) {
+        var origin = format == Format.TEXT && released.getCount() == 0 ? noOrigin : new Throwable();
+        if (!queue.offer(new Item.Line(record, origin))) {
             dropped.increment();
         }
     }
@@ -52,6 +76,7 @@ final class LineWriter extends Handler {
         if (Thread.currentThread() == thread) {
             return;
         }
+        released.countDown();
         var done = new CountDownLatch(1);
         try {
             if (queue.offer(new Item.Flush(done), 1, TimeUnit.SECONDS)) {
@@ -67,34 +92,66 @@ final class LineWriter extends Handler {
         flush();
     }
 
-    private void work() {
-        var batch = new ArrayList<Item>();
-        while (true) {
-            try {
+    private void work(Duration hold) {
+        try {
+            boolean _ = released.await(hold.toNanos(), TimeUnit.NANOSECONDS);
+            released.countDown();
+            while (true) {
+                var batch = new ArrayList<Item>();
                 batch.add(queue.take());
-            } catch (InterruptedException stopped) {
-                return; // nobody interrupts it but the end of the process
+                queue.drainTo(batch);
+                write(batch);
             }
-            queue.drainTo(batch);
-            var text = new StringBuilder();
-            var flushes = new ArrayList<CountDownLatch>();
-            for (var item : batch) {
-                switch (item) {
-                    case Item.Line(var record) -> text.append(format.format(record));
-                    case Item.Flush(var done) -> flushes.add(done);
-                }
-            }
-            batch.clear();
-            long lost = dropped.sumThenReset();
-            if (lost > 0) {
-                var record = new LogRecord(
-                        LogLevel.WARNING.level(), lost + " log lines were dropped because the output is too slow");
-                record.setLoggerName("log");
-                text.append(format.format(record));
-            }
-            out.append(text);
-            out.flush();
-            flushes.forEach(CountDownLatch::countDown);
+        } catch (InterruptedException _) {
+            // Only the end of the process interrupts this thread.
         }
+    }
+
+    private void write(List<Item> batch) {
+        var lines = new ArrayList<LogOutput.Line>();
+        var flushes = new ArrayList<CountDownLatch>();
+        for (var item : batch) {
+            switch (item) {
+                case Item.Line(var record, var origin) -> lines.add(line(record, origin));
+                case Item.Flush(var done) -> flushes.add(done);
+            }
+        }
+        long lost = dropped.sumThenReset();
+        if (lost > 0) {
+            lines.add(warning(lost + " log lines were dropped because the output is too slow"));
+        }
+        if (!lines.isEmpty()) {
+            outputs.forEach(output -> write(output, lines));
+        }
+        flushes.forEach(CountDownLatch::countDown);
+    }
+
+    /// A failing output loses its lines. The failure is reported once on standard error, as zap does.
+    private void write(LogOutput output, List<LogOutput.Line> lines) {
+        try {
+            output.write(lines);
+            failing.remove(output);
+        } catch (IOException failed) {
+            if (failing.add(output)) {
+                System.err.print(warning("failed to write the log (" + failed.getMessage() + ")")
+                        .text());
+            }
+        }
+    }
+
+    private LogOutput.Line warning(String message) {
+        var record = new LogRecord(LogLevel.WARNING.level(), message);
+        record.setLoggerName("log");
+        return line(record, noOrigin);
+    }
+
+    private LogOutput.Line line(LogRecord record, Throwable origin) {
+        return new LogOutput.Line(
+                LogLevel.of(record.getLevel().intValue()).priority(),
+                switch (format) {
+                    case TEXT -> text.format(record);
+                    case JSON -> structured.json(record, origin);
+                    case CONSOLE -> structured.console(record, origin);
+                });
     }
 }

@@ -1,8 +1,8 @@
 package dev.cetera.logs;
 
 import java.util.logging.Level;
-import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// A package's logger with all of etcd's levels. Messages are logged verbatim, without parameter substitution.
 /// Thread-safe.
@@ -47,6 +47,20 @@ public final class Log {
         log(LogLevel.INFO, text);
     }
 
+    /// Logs `text` in the text format, or `event` in the structured formats.
+    public void log(LogLevel level, String text, @Nullable LogEvent event) {
+        Level known = level.level();
+        if (logger.isLoggable(known)) {
+            var record = new EventRecord(known, text, event);
+            record.setLoggerName(logger.getName());
+            logger.log(record);
+        }
+    }
+
+    public void info(String text, LogEvent event) {
+        log(LogLevel.INFO, text, event);
+    }
+
     public void debug(String text) {
         log(LogLevel.DEBUG, text);
     }
@@ -61,11 +75,6 @@ public final class Log {
     }
 
     private void log(LogLevel level, String text) {
-        Level known = level.level();
-        if (logger.isLoggable(known)) {
-            var record = new LogRecord(known, text);
-            record.setLoggerName(logger.getName());
-            logger.log(record);
-        }
+        log(level, text, null);
     }
 }

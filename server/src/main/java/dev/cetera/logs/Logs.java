@@ -1,6 +1,7 @@
 package dev.cetera.logs;
 
 import java.io.OutputStream;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -33,20 +34,42 @@ public final class Logs {
         JOURNAL
     }
 
+    /// The form of a line.
+    public enum Format {
+        /// etcd 3.3's format.
+        TEXT,
+        /// zap's JSON format.
+        JSON,
+        /// zap's console format.
+        CONSOLE
+    }
+
     /// Replaces whatever handlers the root logger has.
     ///
     /// @param out where the lines go
     public static Logs install(OutputStream out, Reader reader) {
+        return install(List.of(LogOutput.of(out)), reader, Format.TEXT, Duration.ZERO);
+    }
+
+    /// Replaces the root logger's handlers with one that writes to all of `outputs`.
+    ///
+    /// @param hold how long lines are held for the first call of [#format], if the format is only a guess
+    public static Logs install(List<LogOutput> outputs, Reader reader, Format format, Duration hold) {
         LogManager.getLogManager().reset();
-        var format = switch (reader) {
+        var text = switch (reader) {
             case ANYBODY -> LineFormat.withTimes(ZoneId.systemDefault());
             case JOURNAL -> LineFormat.forJournal();
         };
-        var logs = new Logs(new LineWriter(out, format));
+        var logs = new Logs(new LineWriter(outputs, text, format, hold));
         var root = Logger.getLogger("");
         root.addHandler(logs.writer);
         logs.level(LogLevel.INFO);
         return logs;
+    }
+
+    /// Sets the format, also of the lines that are held.
+    public void format(Format format) {
+        writer.format(format);
     }
 
     /// Sets the level of everything that has none of its own.

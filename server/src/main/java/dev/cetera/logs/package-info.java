@@ -1,4 +1,4 @@
-/// Logging in etcd 3.3's format: time, level, package and message on standard error. Tools search these lines for fixed
+/// Logging in etcd 3.3's text format or in the structured formats of later releases. Tools search these lines for fixed
 /// texts, so messages that etcd also logs must match exactly.
 ///
 /// Start at [Log], the server's logger, which has all of etcd's levels. Anything logged through `java.util.logging`

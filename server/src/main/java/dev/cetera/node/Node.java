@@ -130,6 +130,11 @@ public interface Node extends PeerRequestHandler {
     /// Returns the heap budget for responses that must be held in memory in full.
     ResponseMemoryBudget room();
 
+    /// The duration above which a unary RPC is logged as slow; [Long#MAX_VALUE] if none is.
+    default long slowCallNanos() {
+        return Long.MAX_VALUE;
+    }
+
     // ---- key-value ----
 
     /// Reads a range. The read is linearizable unless the request is marked serializable.

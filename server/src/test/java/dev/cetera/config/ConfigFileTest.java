@@ -246,7 +246,8 @@ final class ConfigFileTest {
                         + "value | 2",
                 "log-output: foo | embed | unknown log-output \"foo\" (only supports \"default\", \"stdout\", "
                         + "\"stderr\") | 2",
-                "auto-compaction-retention: \"24h\" | etcdmain | unsupported compaction mode | 1"
+                "auto-compaction-retention: \"-1h\" | etcdmain | --auto-compaction-retention=-1h is negative, "
+                        + "expected 0 (keep all) or more | 1"
             })
     void someValuesEndTheProgramOnTheSpot(String text, String source, String message, int code) throws IOException {
         assertThat(read(text)).isInstanceOfSatisfying(Outcome.Fatal.class, fatal -> {

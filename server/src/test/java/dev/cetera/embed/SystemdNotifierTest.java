@@ -1,7 +1,9 @@
 package dev.cetera.embed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.cetera.logs.LogOutput;
 import dev.cetera.logs.Logs;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelHandlerContext;
@@ -15,6 +17,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -69,6 +73,20 @@ final class SystemdNotifierTest {
             manager.stopping();
             assertThat(next()).isEqualTo("STOPPING=1");
         });
+    }
+
+    @Test
+    void theJournalGetsEachLineWithItsPriorityAndStandardErrorGetsWhatItMisses() throws IOException {
+        var socket = dir.resolve("journal");
+        var missed = new ArrayList<LogOutput.Line>();
+        var journal = new JournalOutput(socket, missed::addAll);
+        var lines = List.of(new LogOutput.Line(4, "a\nb\n"));
+        journal.write(lines);
+        listenAt(socket.toString(), () -> {
+            assertThatCode(() -> journal.write(lines)).doesNotThrowAnyException();
+            assertThat(next()).isEqualTo("PRIORITY=4\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n\3\0\0\0\0\0\0\0a\nb\n");
+        });
+        assertThat(missed).isEqualTo(lines);
     }
 
     /// What a service is that may not execute what Netty brings.

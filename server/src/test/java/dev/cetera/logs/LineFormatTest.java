@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
@@ -78,7 +80,8 @@ final class LineFormatTest {
     @Test
     void theWriterKeepsTheOrderAndFlushes() {
         var out = new ByteArrayOutputStream();
-        var writer = new LineWriter(out, LineFormat.withTimes(ZoneId.of("UTC")));
+        var writer = new LineWriter(
+                List.of(LogOutput.of(out)), LineFormat.withTimes(ZoneId.of("UTC")), Logs.Format.TEXT, Duration.ZERO);
         for (int i = 0; i < 100; i++) {
             writer.publish(record(Level.INFO, "line " + i));
         }

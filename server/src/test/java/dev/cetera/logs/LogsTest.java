@@ -2,8 +2,13 @@ package dev.cetera.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
 import java.util.logging.LogManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -13,6 +18,42 @@ final class LogsTest {
     @AfterEach
     void giveBackTheLog() throws IOException {
         LogManager.getLogManager().readConfiguration();
+    }
+
+    private static String written(Logs.Format format, Runnable logging) {
+        var out = new ByteArrayOutputStream();
+        var logs = Logs.install(List.of(LogOutput.of(out)), Logs.Reader.ANYBODY, Logs.Format.TEXT, Duration.ofDays(1));
+        logging.run();
+        logs.format(format);
+        logs.flush();
+        return out.toString(StandardCharsets.UTF_8)
+                .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{6}(Z|[-+]\\d{4})", "TS")
+                .replaceAll("java:\\d+", "java:N");
+    }
+
+    @Test
+    void heldLinesAreWrittenInTheFormatThatIsChosenLater() {
+        Runnable logging = () -> Log.of("raft")
+                .info(
+                        "as text",
+                        LogEvent.of("as event").withId("id", -1).with("n", 7).withDuration("took", 1500));
+        assertThat(written(Logs.Format.TEXT, logging)).endsWith(" I | raft: as text\n");
+        assertThat(written(Logs.Format.JSON, logging))
+                .isEqualTo("{'level':'info','ts':'TS','logger':'raft','caller':'logs/LogsTest.java:N',"
+                                .replace('\'', '"')
+                        + "'msg':'as event','id':'ffffffffffffffff','n':7,'took':'1.5µs'}\n".replace('\'', '"'));
+        assertThat(written(Logs.Format.CONSOLE, logging))
+                .startsWith("TS\tinfo\traft\tlogs/LogsTest.java:N\tas event\t{\"id\":");
+    }
+
+    @Test
+    void anyTextStaysInsideOneJsonLine() {
+        var text = "a\"}\n{\\\u0001<é";
+        var line = written(Logs.Format.JSON, () -> Log.of("etcdserver").error(text));
+        assertThat(line).hasLineCount(1);
+        var fields = JsonParser.parseString(line).getAsJsonObject();
+        assertThat(fields.get("msg").getAsString()).isEqualTo(text);
+        assertThat(fields.get("stacktrace").getAsString()).startsWith(LogsTest.class.getName());
     }
 
     @Test

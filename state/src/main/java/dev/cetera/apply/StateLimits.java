@@ -9,4 +9,8 @@ import dev.cetera.mvcc.StoreLimits;
 public record StateLimits(StoreLimits store, LeaseLimits leases, long freeAnswerBytes) {
     public static final StateLimits DEFAULTS =
             new StateLimits(StoreLimits.DEFAULTS, LeaseLimits.DEFAULTS, ResponseMemoryBudget.FREE_BYTES);
+
+    public StateLimits withStore(StoreLimits other) {
+        return new StateLimits(other, leases, freeAnswerBytes);
+    }
 }

@@ -25,4 +25,8 @@ public record StoreLimits(
             throw new IllegalArgumentException("store limits are too small");
         }
     }
+
+    public StoreLimits withCompactedRevisions(int revisions) {
+        return new StoreLimits(fanout, lookAhead, tidiedPerChange, revisions, compactedBytes, listedBytes);
+    }
 }

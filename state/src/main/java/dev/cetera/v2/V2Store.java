@@ -189,6 +189,13 @@ public final class V2Store {
 
     // ---- reading ----
 
+    /// Whether anything exists below [#KEYS]. Unlike [#get], this is not counted in the statistics.
+    public boolean hasUserKeys() {
+        return find(V2Path.of(KEYS)) instanceof Found.Node(var keys)
+                && keys.children != null
+                && !keys.children.isEmpty();
+    }
+
     public V2Outcome get(String path, Depth depth, long nowUnixNanos) {
         return counted(
                 V2Action.GET,

@@ -139,6 +139,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private final long snapshotCount;
     private final long snapshotBytes;
     private final long commitAtBytes;
+    private final long commitAtChanges;
+    private final SlowRequestLogger slowRequests;
     private final long leaseExtensionNanos;
     private final MembershipLogger membershipLogger;
     private final SnapshotInstaller snapshotInstaller;
@@ -180,6 +182,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.snapshotInstaller = snapshotInstaller;
         this.pendingSnapshots = pendingSnapshots;
         this.snapshotBytes = logLimits.snapshotBytes();
+        long batchLimit = config.settings().number("backend-batch-limit");
+        this.commitAtChanges = batchLimit > 0 ? batchLimit : COMMIT_AT_CHANGES;
+        this.slowRequests = new SlowRequestLogger(config.slowApplyNanos());
         this.commitAtBytes = logLimits.pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
         this.appliedTerm = snapshot.term();
@@ -209,7 +214,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
         makeDeparting();
         var backend = machine.backend();
-        if (backend.pendingChanges() >= COMMIT_AT_CHANGES || backend.pendingBytes() >= commitAtBytes) {
+        if (backend.pendingChanges() >= commitAtChanges || backend.pendingBytes() >= commitAtBytes) {
             effects.commitSoon();
         }
         if (tidy && machine.store().tidy(TIDY_KEYS)) {
@@ -227,9 +232,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
             long took = time.nanos() - began;
-            if (SlowRequestLogger.isSlow(took)) {
+            if (slowRequests.isSlow(took)) {
                 effects.slow();
-                SlowRequestLogger.tellOfSlowApply(took, entry, applied);
+                slowRequests.tellOfSlowApply(took, entry, applied);
             }
             var refusal = SlowRequestLogger.refusal(applied);
             if (refusal != null && began - nextRefusalNanos >= 0) {

@@ -4,6 +4,7 @@ import dev.cetera.apply.StoredCluster;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
@@ -18,11 +19,14 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.schema.Backend;
 import dev.cetera.snap.Snapshots;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Writes to the backend file asynchronously from the applier: batched changes, incremental compactions, and the
 /// snapshots that allow log truncation. It also preallocates the next WAL segment and purges obsolete files.
@@ -103,6 +107,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final NodeMetrics nodeMetrics;
     private final Effects effects;
     private final Runnable continueSoon;
+    private final Supplier<Version> release;
     /// When the last attempt to make the next segment of the log failed; 0 when it went well.
     private long notPreparedAt;
     /// When the last commit found no room; 0 when it found some.
@@ -133,7 +138,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
             TimeSource time,
             NodeMetrics nodeMetrics,
             Effects effects,
-            Runnable continueSoon) {
+            Runnable continueSoon,
+            Supplier<Version> release) {
         this.backend = backend;
         this.snapshots = snapshots;
         this.received = received;
@@ -144,6 +150,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         this.nodeMetrics = nodeMetrics;
         this.effects = effects;
         this.continueSoon = continueSoon;
+        this.release = release;
         this.restUntil = time.nanos();
     }
 
@@ -299,8 +306,14 @@ public final class Committer implements Loop.Work<Committer.Task> {
             long took = time.nanos() - compactingSince;
             compactingSince = 0;
             if (!compact.physicalHalf().isOverthrown()) {
-                MVCC_LOG.info("finished scheduled compaction at "
-                        + compact.physicalHalf().revision() + " (took " + GoDuration.text(took) + ")");
+                MVCC_LOG.info(
+                        "finished scheduled compaction at "
+                                + compact.physicalHalf().revision() + " (took " + GoDuration.text(took) + ")",
+                        LogEvent.of("finished scheduled compaction")
+                                .with("compact-revision", compact.physicalHalf().revision())
+                                .withDuration("took", took)
+                                .with("current-db-size-bytes", backend.size())
+                                .with("current-db-size-in-use-bytes", backend.sizeInUse()));
                 nodeMetrics.compacted(compact.physicalHalf().removed(), took);
             }
             effects.committed();
@@ -379,7 +392,10 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
         received.supersede(snapshot.meta().index());
         nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - began);
-        LOG.info("saved snapshot at index " + snapshot.meta().index());
+        var saved = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
+        LOG.info(
+                "saved snapshot at index " + snapshot.meta().index(),
+                LogEvent.of(saved).with("snapshot-index", snapshot.meta().index()));
         effects.snapshotted(
                 new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term()));
     }

@@ -11,6 +11,8 @@ import dev.cetera.apply.ApplyResult;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
+import dev.cetera.logs.LogLevel;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.RequestFormatter;
@@ -21,21 +23,24 @@ import java.io.IOException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Logs requests that were slow or failed when applied, with the messages that etcd operators search for.
+/// Logs requests that were slow or failed when applied, with the messages that etcd operators search for. Immutable.
 public final class SlowRequestLogger {
-    /// Etcd's measure of what is worth a line.
-    private static final long WARN_NANOS = 100_000_000;
-
+    private static final String ERROR = "error:";
     private static final Log LOG = Log.of("etcdserver");
 
-    private SlowRequestLogger() {}
+    private final long warnNanos;
 
-    /// Whether a request took so long that it is worth a line.
-    public static boolean isSlow(long tookNanos) {
-        return tookNanos > WARN_NANOS;
+    /// Creates a logger of requests that take longer than `warnNanos`.
+    public SlowRequestLogger(long warnNanos) {
+        this.warnNanos = warnNanos;
     }
 
-    public static void tellOfSlowApply(long tookNanos, Entry entry, ApplyResult applied) throws IOException {
+    /// Whether a request took so long that it is worth a line.
+    public boolean isSlow(long tookNanos) {
+        return tookNanos > warnNanos;
+    }
+
+    public void tellOfSlowApply(long tookNanos, Entry entry, ApplyResult applied) throws IOException {
         if (entry.type() != EntryType.NORMAL) {
             return;
         }
@@ -72,15 +77,15 @@ public final class SlowRequestLogger {
         }
     }
 
-    public static void tellOfSlowRange(long tookNanos, RangeRequest request, RawRangeResponse found) {
+    public void tellOfSlowRange(long tookNanos, RangeRequest request, RawRangeResponse found) {
         warn("read-only range ", RequestFormatter.of(request), result(found), tookNanos);
     }
 
-    public static void tellOfSlowRange(long tookNanos, RangeRequest request, Refusal why) {
-        warn("read-only range ", RequestFormatter.of(request), "error:" + why.text(), tookNanos);
+    public void tellOfSlowRange(long tookNanos, RangeRequest request, Refusal why) {
+        warn("read-only range ", RequestFormatter.of(request), ERROR + why.text(), tookNanos);
     }
 
-    public static void tellOfSlowTxn(long tookNanos, TxnRequest request, TxnResponse response) {
+    public void tellOfSlowTxn(long tookNanos, TxnRequest request, TxnResponse response) {
         var counts = response.getResponsesList().stream()
                 .map(one -> "range_response_count:" + one.getResponseRange().getKvsCount())
                 .collect(Collectors.joining(" "));
@@ -88,9 +93,19 @@ public final class SlowRequestLogger {
         warn("read-only range ", RequestFormatter.of(request), result, tookNanos);
     }
 
-    private static void warn(String kind, String request, String result, long tookNanos) {
-        LOG.warning(kind + "request " + quoted(request) + " with result " + quoted(result) + " took too long ("
-                + GoDuration.text(tookNanos) + ") to execute");
+    private void warn(String kind, String request, String result, long tookNanos) {
+        var event = LogEvent.of("apply request took too long")
+                .withDuration("took", tookNanos)
+                .withDuration("expected-duration", warnNanos)
+                .with("prefix", kind)
+                .with("request", RequestFormatter.cut(request));
+        LOG.log(
+                LogLevel.WARNING,
+                kind + "request " + quoted(request) + " with result " + quoted(result) + " took too long ("
+                        + GoDuration.text(tookNanos) + ") to execute",
+                result.startsWith(ERROR)
+                        ? event.with("response", "").with("error", result.substring(ERROR.length()))
+                        : event.with("response", result));
     }
 
     private static String quoted(String text) {
@@ -114,7 +129,7 @@ public final class SlowRequestLogger {
     private static String result(Outcome<? extends Message> outcome) {
         return switch (outcome) {
             case Outcome.Done<? extends Message>(var response) -> "size:" + response.getSerializedSize();
-            case Outcome.Refused<? extends Message>(var why) -> "error:" + why.text();
+            case Outcome.Refused<? extends Message>(var why) -> ERROR + why.text();
         };
     }
 }

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
+import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
 import dev.cetera.logs.Log;
@@ -123,6 +124,7 @@ public final class Engine implements RaftReceiver {
     private final Consumer<Throwable> fatal;
     private final NodeMetrics nodeMetrics;
     private volatile boolean stopping;
+    private volatile long slowCallNanos;
 
     /// The loops, in the order in which a request passes through them.
     public enum Stage {
@@ -138,7 +140,7 @@ public final class Engine implements RaftReceiver {
         var result = Bootstrap.open(disk, config, watchers, environment);
         Engine engine = null;
         try {
-            engine = new Engine(config, result, environment);
+            engine = new Engine(config.withDefaultsOf(environment.release().get()), result, environment);
             return engine;
         } finally {
             if (engine == null) {
@@ -197,7 +199,18 @@ public final class Engine implements RaftReceiver {
                 () -> loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
         loops.connect(raft, walWriter, applier, committer);
+        followRelease(release.get());
+        release.onChange(this::followRelease);
         begin(result);
+    }
+
+    private void followRelease(Version presented) {
+        slowCallNanos = new ReleaseDefaults(config.settings(), presented).slowCallNanos();
+    }
+
+    /// See [dev.cetera.node.Node#slowCallNanos].
+    public long slowCallNanos() {
+        return slowCallNanos;
     }
 
     private RaftLoop raft(RecoveredState recovered, NodeEnvironment around) {
@@ -219,7 +232,7 @@ public final class Engine implements RaftReceiver {
     }
 
     private Applier applier(Bootstrap.Result result, LogLimits logLimits) {
-        var membershipLogger = new MembershipLogger(clusterId);
+        var membershipLogger = new MembershipLogger(clusterId, memberId, release);
         return new Applier(
                 machine,
                 proposer,
@@ -255,13 +268,14 @@ public final class Engine implements RaftReceiver {
                 time,
                 nodeMetrics,
                 new CommitEffects(loops, transport, pendingSnapshots, walEffects::newestSnapshot, this::fail),
-                around.continueSoon());
+                around.continueSoon(),
+                release);
     }
 
     private void begin(Bootstrap.Result result) {
         raft.describe(result.recovered());
         var now = machine.members().now();
-        new MembershipLogger(clusterId).loaded(now);
+        new MembershipLogger(clusterId, memberId, release).loaded(now);
         var version = now.version();
         if (config.maxRequestBytes() > Wal.MAX_ENTRY_BYTES) {
             LOG.warning("MaxRequestBytes " + config.maxRequestBytes() + " exceeds maximum recommended size "

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.raft.Status;
@@ -47,9 +48,16 @@ public final class LeaderTransfers {
     /// The leader may be another one than before.
     public void changed(Status now) {
         for (var done : take(one -> one.target == now.leader())) {
-            LOG.info(MemberId.text(done.from) + " finished leadership transfer from " + MemberId.text(done.from)
-                    + " to " + MemberId.text(done.target) + " (took "
-                    + GoDuration.text(time.nanos() - done.startedNanos) + ")");
+            long took = time.nanos() - done.startedNanos;
+            LOG.info(
+                    MemberId.text(done.from) + " finished leadership transfer from " + MemberId.text(done.from)
+                            + " to " + MemberId.text(done.target) + " (took "
+                            + GoDuration.text(took) + ")",
+                    LogEvent.of("leadership transfer finished")
+                            .withId("local-member-id", done.from)
+                            .withId("old-leader-member-id", done.from)
+                            .withId("new-leader-member-id", done.target)
+                            .withDuration("took", took));
             done.answer.done(done.target);
         }
     }

@@ -49,6 +49,7 @@ final class KeyRequests {
     private final BlockingExecutor work;
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
+    private final SlowRequestLogger slowRequests;
     private final long mostDeleted;
 
     /// As below, with what the heap allows.
@@ -57,8 +58,9 @@ final class KeyRequests {
             RaftRequests requests,
             BlockingExecutor work,
             TimeSource time,
-            NodeMetrics nodeMetrics) {
-        this(machine, requests, work, time, nodeMetrics, MOST_DELETED);
+            NodeMetrics nodeMetrics,
+            SlowRequestLogger slowRequests) {
+        this(machine, requests, work, time, nodeMetrics, slowRequests, MOST_DELETED);
     }
 
     /// @param mostDeleted keys that one request may delete
@@ -68,6 +70,7 @@ final class KeyRequests {
             BlockingExecutor work,
             TimeSource time,
             NodeMetrics nodeMetrics,
+            SlowRequestLogger slowRequests,
             long mostDeleted) {
         this.machine = machine;
         this.store = machine.store();
@@ -75,6 +78,7 @@ final class KeyRequests {
         this.work = work;
         this.time = time;
         this.nodeMetrics = nodeMetrics;
+        this.slowRequests = slowRequests;
         this.mostDeleted = mostDeleted;
     }
 
@@ -87,7 +91,7 @@ final class KeyRequests {
                 nodeMetrics.ranged();
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequestLogger.tellOfSlowRange(slow, request, found);
+                    slowRequests.tellOfSlowRange(slow, request, found);
                 }
             }
 
@@ -96,7 +100,7 @@ final class KeyRequests {
                 callback.refused(why);
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequestLogger.tellOfSlowRange(slow, request, why);
+                    slowRequests.tellOfSlowRange(slow, request, why);
                 }
             }
         };
@@ -110,7 +114,7 @@ final class KeyRequests {
     /// What a read has taken that began then, when that is worth a line; else 0.
     private long slowNanos(long began) {
         long took = time.nanos() - began;
-        if (!SlowRequestLogger.isSlow(took)) {
+        if (!slowRequests.isSlow(took)) {
             return 0;
         }
         nodeMetrics.requestSlow();
@@ -359,7 +363,7 @@ final class KeyRequests {
                 nodeMetrics.transacted(response.getResponsesCount());
                 long slow = slowNanos(began);
                 if (slow > 0) {
-                    SlowRequestLogger.tellOfSlowTxn(slow, request, response);
+                    slowRequests.tellOfSlowTxn(slow, request, response);
                 }
             }
             case Outcome.Refused<TxnResponse>(var why) -> callback.refused(why);

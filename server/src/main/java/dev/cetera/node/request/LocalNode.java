@@ -50,6 +50,7 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
 import dev.cetera.version.Version;
@@ -104,7 +105,13 @@ public final class LocalNode implements Node {
                 requests,
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
                 new DowngradeRequests(engine, requests),
-                new KeyRequests(engine.machine(), requests, work, engine.time(), engine.meters()),
+                new KeyRequests(
+                        engine.machine(),
+                        requests,
+                        work,
+                        engine.time(),
+                        engine.meters(),
+                        new SlowRequestLogger(engine.config().slowApplyNanos())),
                 new LeaseRequests(engine, requests, work),
                 new MaintenanceRequests(engine, requests, keyHashes, maintenance),
                 new AuthRequests(engine, requests, passwords),
@@ -231,6 +238,11 @@ public final class LocalNode implements Node {
     @Override
     public ResponseMemoryBudget room() {
         return engine.machine().room();
+    }
+
+    @Override
+    public long slowCallNanos() {
+        return engine.slowCallNanos();
     }
 
     // ---- key-value ----

@@ -64,6 +64,7 @@ public final class MemberRuntime implements AutoCloseable {
         MemberRuntime member = null;
         try {
             member = new MemberRuntime(disk, config, watchers, around);
+            StartupMaintenance.run(member.engine.machine(), config.settings());
             var check = CorruptionCheck.of(member.engine, member.workers.keyHashes());
             if (restarts && config.clustering().initialCheck()) {
                 await(check.initial());
@@ -89,13 +90,14 @@ public final class MemberRuntime implements AutoCloseable {
 
     private MemberRuntime(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
             throws IOException {
+        long pauseMillis = millis(config, "compaction-sleep-interval", COMPACTION_PAUSE_MILLIS);
         this.engine = Engine.open(
                 disk,
                 config,
                 watchers,
                 around.withResolve(new HostResolver())
                         .withReading(workers.readers())
-                        .withContinueSoon(() -> scheduler.later(this::compactMore, COMPACTION_PAUSE_MILLIS))
+                        .withContinueSoon(() -> scheduler.later(this::compactMore, pauseMillis))
                         .withPublished(() -> published.complete(null)));
         this.store = engine.machine().store();
         this.localNode = new LocalNode(
@@ -108,7 +110,7 @@ public final class MemberRuntime implements AutoCloseable {
         engine.loops().forEach(Loop::start);
         engine.tick();
         scheduler.every(new CoalescingTicker(engine::tick, engine.time(), config.tickMillis()), config.tickMillis());
-        scheduler.every(engine::commit, COMMIT_MILLIS);
+        scheduler.every(engine::commit, millis(config, "backend-batch-interval", COMMIT_MILLIS));
         scheduler.every(engine::sweep, SWEEP_MILLIS);
         scheduler.every(engine::purge, PURGE_MILLIS);
         long checkNanos = config.clustering().checkIntervalNanos();
@@ -116,6 +118,12 @@ public final class MemberRuntime implements AutoCloseable {
             LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");
             scheduler.every(check::round, Math.max(1, TimeUnit.NANOSECONDS.toMillis(checkNanos)));
         }
+    }
+
+    /// The value of a duration flag for which 0 selects a default.
+    private static long millis(MemberConfig config, String flag, long fallback) {
+        var given = config.settings().duration(flag);
+        return given.isPositive() ? Math.max(1, given.toMillis()) : fallback;
     }
 
     private void compactMore() {

@@ -2,6 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.bolt.ShrinkPolicy;
 import dev.cetera.config.Clustering;
+import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Retention;
 import dev.cetera.config.Settings;
 import dev.cetera.version.Releases;
@@ -145,6 +146,36 @@ public record MemberConfig(
     /// Returns the release of a cluster that this member bootstraps.
     public Version initialRelease() {
         return Objects.requireNonNull(Releases.named(settings.text("initial-cluster-release")));
+    }
+
+    /// Returns a copy with the defaults of a release for the flags that were not given.
+    public MemberConfig withDefaultsOf(Version release) {
+        var defaults = new ReleaseDefaults(settings, release);
+        return new MemberConfig(
+                name,
+                dataDir,
+                walDir,
+                clientUrls,
+                peerUrls,
+                initialCluster,
+                clusterToken,
+                tickMillis,
+                electionTicks,
+                fastForwardElection,
+                defaults.snapshotCount(snapshotCount),
+                maxSnapshots,
+                maxWals,
+                quotaBytes,
+                maxRequestBytes,
+                clustering.withPreVote(defaults.preVote(clustering.preVote())),
+                defaults.retention(retention),
+                shrinking,
+                settings);
+    }
+
+    /// Returns the duration above which an apply or a read is logged as slow.
+    public long slowApplyNanos() {
+        return settings.positiveNanos("warning-apply-duration");
     }
 
     public Path memberDir() {

@@ -2,7 +2,7 @@ package dev.cetera.node.spi;
 
 import dev.cetera.apply.StateLimits;
 
-/// Internal limits, changed only to test boundary behavior. Immutable.
+/// Internal limits. Apart from the size of compaction batches, only tests change them. Immutable.
 ///
 /// @param inflightAppends the maximum unacknowledged appends with entries per follower
 /// @param arrivingBytes the maximum bytes of queued peer messages other than proposals; one message of any size fits
@@ -17,4 +17,8 @@ public record NodeLimits(int inflightAppends, long arrivingBytes, long compactin
     /// Allows as many appends in flight as etcd, and enough time to compact several gigabytes.
     public static final NodeLimits DEFAULTS =
             new NodeLimits(512, MAX_INBOUND_BYTES, 30_000_000_000L, StateLimits.DEFAULTS);
+
+    public NodeLimits withState(StateLimits other) {
+        return new NodeLimits(inflightAppends, arrivingBytes, compactingNanos, other);
+    }
 }

@@ -6,6 +6,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
@@ -153,10 +154,22 @@ final class AttributePublisher {
             known = true;
             caughtUp = true;
             followCluster();
-            LOG.info("published {Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls())
-                    + "]} to cluster " + MemberId.text(clusterId));
+            logPublished();
             PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));
             published.run();
         }
+    }
+
+    private void logPublished() {
+        var attributes = "{Name:" + config.name() + " ClientURLs:[" + String.join(" ", config.clientUrls()) + "]}";
+        var event = LogEvent.of("published local member to cluster through raft")
+                .withId("local-member-id", memberId)
+                .with("local-member-attributes", attributes);
+        if (!Feature.V3_MEMBERSHIP_ENTRIES.in(release.get())) {
+            event = event.with("request-path", "/0/members/" + MemberId.text(memberId) + "/attributes");
+        }
+        LOG.info(
+                "published " + attributes + " to cluster " + MemberId.text(clusterId),
+                event.withId("cluster-id", clusterId).withDuration("publish-timeout", config.requestTimeoutNanos()));
     }
 }

@@ -5,6 +5,7 @@ import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
@@ -204,7 +205,12 @@ final class VersionMonitor {
                 ? null
                 : VersionPolicy.next(current, decision, members.now().downgradeTarget());
         if (next != null) {
-            LOG.info("updating the cluster version from " + current.shortText() + " to " + next.shortText());
+            LOG.info(
+                    "updating the cluster version from " + current.shortText() + " to " + next.shortText(),
+                    LogEvent.of("updating cluster version using "
+                                    + (Feature.V3_MEMBERSHIP_ENTRIES.in(current) ? "v3" : "v2") + " API")
+                            .with("from", current.shortText())
+                            .with("to", next.shortText()));
             propose(next);
         }
     }
@@ -229,7 +235,9 @@ final class VersionMonitor {
         }
         if (releases.stream().allMatch(release -> runs(release, target))) {
             nextDowngradeCheckNanos = time.nanos() + downgradeCheckNanos;
-            LOG.info("the cluster has been downgraded to " + target.shortText());
+            LOG.info(
+                    "the cluster has been downgraded to " + target.shortText(),
+                    LogEvent.of("the cluster has been downgraded").with("cluster-version", target.text()));
             proposer.proposeInternal(Members.setDowngrade(null), Callback.ignoring());
         }
     }

@@ -11,6 +11,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
+import dev.cetera.logs.LogLevel;
 import dev.cetera.node.Callback;
 import dev.cetera.node.RequestFormatter;
 import io.grpc.Grpc;
@@ -19,20 +21,28 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 
-/// A callback that logs the request before passing on the response, as etcd does at debug level. Immutable.
+/// A callback that logs the request before passing on the response, as etcd does at debug level and for
+/// slow requests. Immutable.
 ///
 /// @param began the start time, from [System#nanoTime]
+/// @param slowNanos the duration above which the line is a warning
 /// @param answer the callback that receives the response
-record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, Callback<A> answer)
+record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, long slowNanos, Callback<A> answer)
         implements Callback<A> {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
     private static final DateTimeFormatter MOMENT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS xx zzz", Locale.ROOT);
+    private static final DateTimeFormatter TIMESTAMP =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT);
+    private static final WarningLimit WARNINGS = new WarningLimit();
 
-    /// The answer itself, unless the log is at that level.
-    static <A> Callback<A> of(ServerCall<?, ?> call, Message request, Callback<A> callback) {
-        return LOG.isDebug() ? new LoggingCallback<>(call, request, System.nanoTime(), callback) : callback;
+    /// Returns the callback itself if nothing can be logged.
+    static <A> Callback<A> of(ServerCall<?, ?> call, Message request, long slowNanos, Callback<A> callback) {
+        return slowNanos != Long.MAX_VALUE || LOG.isDebug()
+                ? new LoggingCallback<>(call, request, System.nanoTime(), slowNanos, callback)
+                : callback;
     }
 
     @Override
@@ -49,45 +59,84 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, Ca
 
     private void tell(Object response) {
         long took = System.nanoTime() - began;
+        boolean slow = took > slowNanos && WARNINGS.admit(System.nanoTime());
+        if (!slow && !LOG.isDebug()) {
+            return;
+        }
         var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(took);
-        var remote = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-        LOG.debug("start time = " + MOMENT.format(start)
-                + ", time spent = " + GoDuration.text(took)
-                + ", remote = " + remote.substring(remote.indexOf('/') + 1)
-                + ", response type = /" + call.getMethodDescriptor().getFullMethodName()
-                + ", " + figures(response)
-                + ", request content = " + RequestFormatter.shown(request));
+        var address = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        var remote = address.substring(address.indexOf('/') + 1);
+        var method = "/" + call.getMethodDescriptor().getFullMethodName();
+        var figures = figures(response);
+        var content = RequestFormatter.shown(request);
+        LOG.log(
+                slow ? LogLevel.WARNING : LogLevel.DEBUG,
+                "start time = " + MOMENT.format(start)
+                        + ", time spent = " + GoDuration.text(took)
+                        + ", remote = " + remote
+                        + ", response type = " + method
+                        + ", " + figures.text()
+                        + ", request content = " + content,
+                LogEvent.of("request stats")
+                        .with("start time", TIMESTAMP.format(start))
+                        .withDuration("time spent", took)
+                        .with("remote", remote)
+                        .with("response type", method)
+                        .with("request count", figures.requests())
+                        .with("request size", figures.requestBytes())
+                        .with("response count", figures.responses())
+                        .with("response size", figures.responseBytes())
+                        .with("request content", content));
     }
 
     /// What etcd counts: -1 for all that is not about keys.
-    private String figures(Object response) {
+    private Figures figures(Object response) {
         long asked = request.getSerializedSize();
         long told = response instanceof RangeEncoder found
                 ? found.size()
                 : response instanceof Message message ? message.getSerializedSize() : 0;
         return switch (request) {
             case RangeRequest _ ->
-                figures(
+                new Figures(
                         0,
                         asked,
                         response instanceof RangeEncoder it ? it.answer().count() : 0,
                         told);
-            case PutRequest _ -> figures(1, asked, 0, told);
+            case PutRequest _ -> new Figures(1, asked, 0, told);
             case DeleteRangeRequest _ ->
-                figures(0, asked, response instanceof DeleteRangeResponse it ? it.getDeleted() : 0, told);
+                new Figures(0, asked, response instanceof DeleteRangeResponse it ? it.getDeleted() : 0, told);
             case TxnRequest txn -> {
                 boolean succeeded = response instanceof TxnResponse it && it.getSucceeded();
                 var done = succeeded ? txn.getSuccessList() : txn.getFailureList();
                 long size =
                         done.stream().mapToLong(RequestOp::getSerializedSize).sum();
-                yield figures(done.size(), size, 0, told);
+                yield new Figures(done.size(), size, 0, told);
             }
-            default -> figures(-1, -1, -1, -1);
+            default -> new Figures(-1, -1, -1, -1);
         };
     }
 
-    private static String figures(long requests, long requestBytes, long responses, long responseBytes) {
-        return "request count = " + requests + ", request size = " + requestBytes + ", response count = " + responses
-                + ", response size = " + responseBytes;
+    private record Figures(long requests, long requestBytes, long responses, long responseBytes) {
+        String text() {
+            return "request count = " + requests + ", request size = " + requestBytes + ", response count = "
+                    + responses + ", response size = " + responseBytes;
+        }
+    }
+
+    /// Admits a number of lines per second: when the disk stalls, every request is slow. Guarded by its lock.
+    private static final class WarningLimit {
+        private static final int PER_SECOND = 100;
+
+        private long second;
+        private int admitted;
+
+        synchronized boolean admit(long nowNanos) {
+            long now = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
+            if (now != second) {
+                second = now;
+                admitted = 0;
+            }
+            return ++admitted <= PER_SECOND;
+        }
     }
 }

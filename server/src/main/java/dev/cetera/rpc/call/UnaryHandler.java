@@ -62,7 +62,10 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         @Override
         public void begin(Q parsed) {
-            operation.start(node.as(CallerContext.of(call)), parsed, LoggingCallback.of(call, parsed, this));
+            operation.start(
+                    node.as(CallerContext.of(call)),
+                    parsed,
+                    LoggingCallback.of(call, parsed, node.slowCallNanos(), this));
         }
 
         /// What gRPC takes for an answer. Its size is found out once, and needed to write it in any case.

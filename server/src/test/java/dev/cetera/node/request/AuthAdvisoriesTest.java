@@ -220,8 +220,9 @@ class AuthAdvisoriesTest {
                 var built = request.build();
                 var applied =
                         new ApplyResult.Account(1, new Outcome.Done<>(AuthUserAddResponse.getDefaultInstance()), built);
-                SlowRequestLogger.tellOfSlowApply(
-                        1_000_000_000, new Entry(1, 1, EntryType.NORMAL, built.toByteArray()), applied);
+                new SlowRequestLogger(0)
+                        .tellOfSlowApply(
+                                1_000_000_000, new Entry(1, 1, EntryType.NORMAL, built.toByteArray()), applied);
             }
             assertThat(log.lines).hasSize(3).noneMatch(line -> line.contains("verysecret"));
             assertThat(log.lines.getFirst()).contains("auth_user_add");

@@ -18,6 +18,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Caller;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.StreamedRange;
+import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.engine.SteppedEngine.Kept;
@@ -97,7 +98,13 @@ class KeyRequestsTest {
             var machine = member.engine.machine();
             var work = new BlockingExecutor(Runnable::run, member.fatal::add);
             var keys = new KeyRequests(
-                    machine, new RaftRequests(member.engine), work, member.time(), NodeMetrics.NONE, 10);
+                    machine,
+                    new RaftRequests(member.engine),
+                    work,
+                    member.time(),
+                    NodeMetrics.NONE,
+                    new SlowRequestLogger(Long.MAX_VALUE),
+                    10);
             var authorizer = new Authorizer(machine, new Caller.Anonymous());
             var deleted = new Kept<DeleteRangeResponse>();
             var done = new Kept<TxnResponse>();

@@ -1,0 +1,163 @@
+package dev.cetera.config;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import dev.cetera.golang.GoStrconv;
+import java.io.StringReader;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// The validated logging flags of etcd 3.4 and later. Immutable.
+///
+/// @param level    the lowest level that is logged
+/// @param outputs  file paths and the names below, each once; empty for the default
+/// @param rotation how the one file among the outputs is rotated, or null
+public record LogOptions(
+        Format format,
+        Level level,
+        List<String> outputs,
+        @Nullable Rotation rotation) {
+    public static final String STDERR = "stderr";
+    public static final String STDOUT = "stdout";
+    public static final String JOURNAL = "systemd/journal";
+    private static final String DEFAULT = "default";
+    private static final long DEFAULT_MEGABYTES = 100;
+
+    /// The format that the flags select.
+    public enum Format {
+        /// The default of the presented release.
+        BY_RELEASE,
+        TEXT,
+        JSON,
+        CONSOLE
+    }
+
+    /// The values of `--log-level`; `FATAL` also stands for `panic`.
+    public enum Level {
+        DEBUG,
+        INFO,
+        WARN,
+        ERROR,
+        FATAL
+    }
+
+    /// The value of `--log-rotation-config-json`.
+    ///
+    /// @param megabytes the size of a full file, in MiB
+    /// @param days      how long old files are retained; 0 means no limit
+    /// @param backups   how many old files are retained; 0 means no limit
+    /// @param localTime whether the names of old files have local time instead of UTC
+    public record Rotation(long megabytes, long days, long backups, boolean localTime, boolean compress) {}
+
+    /// Reads the flags.
+    ///
+    /// @throws IllegalArgumentException with etcd's message, if they are invalid
+    public static LogOptions of(Settings settings) {
+        var outputs = settings.list("log-outputs").stream()
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .toList();
+        if (outputs.size() > 1 && outputs.contains(DEFAULT)) {
+            throw new IllegalArgumentException("multi logoutput for \"default\" is not supported yet");
+        }
+        Rotation rotation = null;
+        if (settings.bool("enable-log-rotation")) {
+            var names = List.of(DEFAULT, STDERR, STDOUT, JOURNAL);
+            if (outputs.stream().filter(name -> !names.contains(name)).count() != 1) {
+                throw new IllegalArgumentException(
+                        "--log-outputs requires a single file path when --log-rotate-config-json is defined");
+            }
+            rotation = rotation(settings.text("log-rotation-config-json"));
+        }
+        return new LogOptions(
+                format(settings),
+                level(settings.text("log-level")),
+                outputs.contains(DEFAULT) ? List.of() : outputs,
+                rotation);
+    }
+
+    private static Format format(Settings settings) {
+        var name = settings.text("log-format");
+        var structured = switch (name) {
+            case "json", "" -> Format.JSON;
+            case "console" -> Format.CONSOLE;
+            default ->
+                throw new IllegalArgumentException("unknown log format: " + name + ", supported values json, console");
+        };
+        var logger = settings.text("logger");
+        return switch (logger) {
+            case "zap" -> structured;
+            case "capnslog" -> Format.TEXT;
+            case "" -> settings.isSet("log-format") ? structured : Format.BY_RELEASE;
+            default -> throw new IllegalArgumentException("unknown logger option " + GoStrconv.quote(logger));
+        };
+    }
+
+    private static Level level(String name) {
+        return switch (name.toLowerCase(Locale.ROOT)) {
+            case "debug" -> Level.DEBUG;
+            case "info", "" -> Level.INFO;
+            case "warn", "warning" -> Level.WARN;
+            case "error" -> Level.ERROR;
+            case "dpanic", "panic", "fatal" -> Level.FATAL;
+            default ->
+                throw new IllegalArgumentException("--log-level: unrecognized level: " + GoStrconv.quote(name)
+                        + ", expected debug, info, warn, error, panic or fatal");
+        };
+    }
+
+    private static Rotation rotation(String json) {
+        var reader = new JsonReader(new StringReader(json));
+        reader.setStrictness(Strictness.STRICT);
+        JsonElement parsed;
+        try {
+            parsed = JsonParser.parseReader(reader);
+        } catch (JsonParseException malformed) {
+            throw new IllegalArgumentException(
+                    "improperly formatted log rotation config: " + GoStrconv.quote(json) + " is not JSON", malformed);
+        }
+        if (!(parsed instanceof JsonObject given)) {
+            throw new IllegalArgumentException("invalid log rotation config: expected a JSON object");
+        }
+        var fields = new JsonObject();
+        given.asMap().forEach((key, value) -> {
+            if (!value.isJsonNull()) {
+                fields.add(key.toLowerCase(Locale.ROOT), value);
+            }
+        });
+        long megabytes = count(fields, "maxsize");
+        return new Rotation(
+                megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
+                count(fields, "maxage"),
+                count(fields, "maxbackups"),
+                bool(fields, "localtime"),
+                bool(fields, "compress"));
+    }
+
+    private static long count(JsonObject fields, String key) {
+        var value = fields.get(key);
+        if (value != null && !value.toString().matches("[0-9]{1,9}")) {
+            throw unfit(key, value, "a whole number from 0 to 999999999");
+        }
+        return value == null ? 0 : value.getAsLong();
+    }
+
+    private static boolean bool(JsonObject fields, String key) {
+        var value = fields.get(key);
+        if (value != null && !(value instanceof JsonPrimitive primitive && primitive.isBoolean())) {
+            throw unfit(key, value, "true or false");
+        }
+        return value != null && value.getAsBoolean();
+    }
+
+    private static IllegalArgumentException unfit(String key, JsonElement value, String expected) {
+        return new IllegalArgumentException(
+                "invalid log rotation config: " + key + " is " + value + ", expected " + expected);
+    }
+}

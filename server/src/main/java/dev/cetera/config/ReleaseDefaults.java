@@ -1,0 +1,51 @@
+package dev.cetera.config;
+
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.util.List;
+
+/// The defaults that etcd changed after 3.3. Immutable.
+///
+/// [Config] holds the defaults of 3.3, because the release is unknown when it is created. Each method takes the
+/// configured value, and replaces it only if it is that default and its flag was not given.
+///
+/// @param release the release that the member presents
+public record ReleaseDefaults(Settings settings, Version release) {
+    private static final long SNAPSHOT_COUNT = 100_000;
+    private static final long SMALL_SNAPSHOT_COUNT = 10_000;
+
+    public boolean preVote(boolean configured) {
+        return configured || applies(Feature.PRE_VOTE_BY_DEFAULT, "pre-vote");
+    }
+
+    public long snapshotCount(long configured) {
+        return configured == SNAPSHOT_COUNT && applies(Feature.SMALL_SNAPSHOT_COUNT, "snapshot-count")
+                ? SMALL_SNAPSHOT_COUNT
+                : configured;
+    }
+
+    public Config.Web web(Config.Web configured) {
+        return configured.origins().isEmpty() && applies(Feature.ANY_ORIGIN_BY_DEFAULT, "cors")
+                ? new Config.Web(List.of("*"), configured.hosts())
+                : configured;
+    }
+
+    public Retention retention(Retention configured) {
+        return configured.equals(Retention.ALL)
+                        && applies(Feature.PERIODIC_COMPACTION_BY_DEFAULT, "auto-compaction-mode")
+                ? settings.retentionWithoutMode
+                : configured;
+    }
+
+    /// The duration above which a unary RPC is logged, or [Long#MAX_VALUE] for none.
+    public long slowCallNanos() {
+        var flag = "warning-unary-request-duration";
+        return settings.isSet(flag) || Feature.SLOW_CALL_WARNING.in(release)
+                ? settings.positiveNanos(flag)
+                : Long.MAX_VALUE;
+    }
+
+    private boolean applies(Feature feature, String flag) {
+        return feature.in(release) && !settings.isSet(flag);
+    }
+}

@@ -1,0 +1,119 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.Clustering;
+import dev.cetera.config.Config;
+import dev.cetera.config.LogOptions;
+import dev.cetera.logs.LogLevel;
+import dev.cetera.logs.LogOutput;
+import dev.cetera.logs.Logs;
+import dev.cetera.logs.RotatingFile;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Installs the process's log as the flags describe it. Immutable.
+final class LogSetup {
+    /// The default format depends on the release, which a joining member learns from its cluster. Its first lines wait
+    /// so long for that, and are then written as text.
+    private static final Duration WAIT_FOR_RELEASE = Duration.ofSeconds(5);
+
+    private final Config.Logging logging;
+    private final LogOptions options;
+    private final boolean joins;
+
+    LogSetup(Config config) {
+        this.logging = config.logging();
+        this.options = LogOptions.of(config.settings());
+        this.joins = config.clustering().beginning() == Clustering.Beginning.JOIN;
+    }
+
+    /// Opens the outputs.
+    ///
+    /// @param errorsReader the consumer of `err`
+    /// @param release      the estimate of the presented release
+    Logs install(OutputStream out, OutputStream err, Logs.Reader errorsReader, Version release) throws IOException {
+        var outputs = new ArrayList<LogOutput>();
+        for (var name : outputNames()) {
+            outputs.add(
+                    switch (name) {
+                        case LogOptions.STDERR -> LogOutput.of(err);
+                        case LogOptions.STDOUT -> LogOutput.of(out);
+                        case LogOptions.JOURNAL -> JournalOutput.open(JournalOutput.SYSTEM_SOCKET, LogOutput.of(err));
+                        default -> file(name);
+                    });
+        }
+        boolean byDefault = options.outputs().isEmpty() && logging.output() == Config.Output.DEFAULT;
+        var format = format(release);
+        boolean mayChange = joins && options.format() == LogOptions.Format.BY_RELEASE && format == Logs.Format.TEXT;
+        var hold = mayChange ? WAIT_FOR_RELEASE : Duration.ZERO;
+        return Logs.install(outputs, byDefault ? errorsReader : Logs.Reader.ANYBODY, format, hold);
+    }
+
+    private List<String> outputNames() {
+        return options.outputs().isEmpty()
+                ? List.of(logging.output() == Config.Output.STDOUT ? LogOptions.STDOUT : LogOptions.STDERR)
+                : options.outputs();
+    }
+
+    private LogOutput file(String name) throws IOException {
+        var rotation = options.rotation();
+        try {
+            if (rotation == null) {
+                return LogOutput.of(new FileOutputStream(name, true));
+            }
+            return new RotatingFile(
+                    Path.of(name),
+                    new RotatingFile.Policy(
+                            rotation.megabytes() << 20,
+                            Duration.ofDays(rotation.days()),
+                            rotation.backups(),
+                            rotation.compress()),
+                    rotation.localTime() ? Clock.systemDefaultZone() : Clock.systemUTC(),
+                    cleanup -> Thread.ofVirtual().name("log-cleanup").start(cleanup));
+        } catch (IOException | InvalidPathException failed) {
+            throw new IOException("--log-outputs: cannot open " + name + ": " + failed.getMessage(), failed);
+        }
+    }
+
+    /// Returns a factory that makes the format follow the release of the member that it starts.
+    NodeFactory following(NodeFactory factory, Logs logs) {
+        return (config, metrics, peerAccess, end) -> {
+            var release = peerAccess.release();
+            release.onChange(next -> logs.format(format(next)));
+            var member = factory.start(config, metrics, peerAccess, end);
+            logs.format(format(release.get()));
+            return member;
+        };
+    }
+
+    private Logs.Format format(Version release) {
+        return switch (options.format()) {
+            case BY_RELEASE -> Feature.JSON_LOG_BY_DEFAULT.in(release) ? Logs.Format.JSON : Logs.Format.TEXT;
+            case TEXT -> Logs.Format.TEXT;
+            case JSON -> Logs.Format.JSON;
+            case CONSOLE -> Logs.Format.CONSOLE;
+        };
+    }
+
+    /// `--debug` overrides `--log-level`.
+    LogLevel level() {
+        if (logging.verbosity() == Config.Verbosity.DEBUG) {
+            return LogLevel.DEBUG;
+        }
+        return switch (options.level()) {
+            case DEBUG -> LogLevel.DEBUG;
+            case INFO -> LogLevel.INFO;
+            case WARN -> LogLevel.WARNING;
+            case ERROR -> LogLevel.ERROR;
+            case FATAL -> LogLevel.CRITICAL;
+        };
+    }
+}

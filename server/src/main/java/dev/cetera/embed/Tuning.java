@@ -1,0 +1,57 @@
+package dev.cetera.embed;
+
+import dev.cetera.auth.Bcrypt;
+import dev.cetera.config.Settings;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.MemoryLockingDisk;
+import dev.cetera.disk.UnsyncedDisk;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.NodeEnvironment;
+import java.security.SecureRandom;
+
+/// Applies the flags that adjust a member's disk, limits and password hashing. Immutable.
+record Tuning(Settings settings) {
+    private static final Log LOG = Log.of("etcdserver");
+    private static final int MIN_BCRYPT_COST = 4;
+    private static final int MAX_BCRYPT_COST = 31;
+
+    Disk disk(Disk real) {
+        var disk = real;
+        if (settings.bool("unsafe-no-fsync")) {
+            LOG.warning("--unsafe-no-fsync is set: a power loss or kernel crash will lose or corrupt data");
+            disk = new UnsyncedDisk(disk);
+        }
+        if (settings.bool("memory-mlock")) {
+            disk = new MemoryLockingDisk(
+                    disk,
+                    why -> LOG.warning("--memory-mlock: failed to lock the backend in memory (" + why.getMessage()
+                            + "); raise RLIMIT_MEMLOCK or grant CAP_IPC_LOCK"));
+        }
+        return disk;
+    }
+
+    NodeEnvironment environment(NodeEnvironment defaults) {
+        var tuned = defaults.withHashing(new Bcrypt(bcryptCost(), new SecureRandom()));
+        long catchUp = settings.number("snapshot-catchup-entries");
+        if (catchUp != 0) { // as in etcd, 0 selects the default; a negative number is a huge unsigned one
+            long entries = catchUp < 0 ? Integer.MAX_VALUE : Math.min(catchUp, Integer.MAX_VALUE);
+            tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
+        }
+        long batch = settings.number("compaction-batch-limit");
+        if (batch > 0) {
+            var limits = tuned.sizes();
+            var store = limits.state().store().withCompactedRevisions(Math.clamp(batch, 1, Integer.MAX_VALUE));
+            tuned = tuned.withSizes(limits.withState(limits.state().withStore(store)));
+        }
+        return tuned;
+    }
+
+    private int bcryptCost() {
+        long cost = settings.number("bcrypt-cost");
+        if (cost >= MIN_BCRYPT_COST && cost <= MAX_BCRYPT_COST) {
+            return (int) cost;
+        }
+        LOG.warning("use default bcrypt cost instead of the invalid given cost " + Long.toUnsignedString(cost));
+        return Bcrypt.COST;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.cetera.logs;
+
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoJson;
+
+/// The message and fields of a line in the structured format, where they differ from its text in etcd 3.3's format.
+/// Immutable.
+public final class LogEvent {
+    /// Keeps a line with several long fields near the limit of a text line.
+    private static final int MAX_FIELD_CHARS = 16 * 1024;
+
+    private final String message;
+    /// JSON members, each with a leading comma.
+    private final String fields;
+
+    private LogEvent(String message, String fields) {
+        this.message = message;
+        this.fields = fields;
+    }
+
+    public static LogEvent of(String message) {
+        return new LogEvent(message, "");
+    }
+
+    public LogEvent with(String name, String value) {
+        return withJson(name, StructuredFormat.quote(value, MAX_FIELD_CHARS));
+    }
+
+    public LogEvent with(String name, long value) {
+        return withJson(name, Long.toString(value));
+    }
+
+    /// Adds a member or cluster ID, in hexadecimal.
+    public LogEvent withId(String name, long id) {
+        return with(name, Long.toHexString(id));
+    }
+
+    public LogEvent withDuration(String name, long nanos) {
+        return with(name, GoDuration.text(nanos));
+    }
+
+    private LogEvent withJson(String name, String json) {
+        return new LogEvent(message, fields + "," + GoJson.quote(name) + ":" + json);
+    }
+
+    String message() {
+        return message;
+    }
+
+    String fields() {
+        return fields;
+    }
+}

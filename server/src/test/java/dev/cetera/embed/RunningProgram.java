@@ -1,0 +1,50 @@
+package dev.cetera.embed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.node.RemovedException;
+import dev.cetera.testkit.Await;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.logging.LogManager;
+
+/// The server program with a real member, on a thread of this process. Confined to the test's thread.
+final class RunningProgram implements AutoCloseable {
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final CompletableFuture<Consumer<Throwable>> end = new CompletableFuture<>();
+    private final CompletableFuture<Integer> exit;
+
+    RunningProgram(List<String> args, Map<String, String> environment) {
+        var stream = new PrintStream(output, true, UTF_8);
+        NodeFactory factory = (config, metrics, peerAccess, ended) -> {
+            end.complete(ended);
+            return DiskMember.start(config, metrics, peerAccess, ended);
+        };
+        exit = CompletableFuture.supplyAsync(
+                () -> new Main(factory, stream, stream).run(args, environment), task -> new Thread(task).start());
+    }
+
+    /// Standard output and standard error so far.
+    String output() {
+        return output.toString(UTF_8);
+    }
+
+    void awaitOutput(String text) {
+        Await.await(text, Duration.ofSeconds(60), () -> exit.isDone() || output().contains(text));
+        assertThat(output()).contains(text);
+    }
+
+    @Override
+    public void close() throws IOException {
+        end.getNow(_ -> {}).accept(new RemovedException());
+        var _ = exit.join();
+        LogManager.getLogManager().readConfiguration();
+    }
+}

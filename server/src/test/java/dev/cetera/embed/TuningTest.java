@@ -1,0 +1,147 @@
+package dev.cetera.embed;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.config.Config;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.logs.LogLines;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.RaftTransport;
+import dev.cetera.testkit.Await;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+final class TuningTest {
+    @TempDir
+    private Path dir;
+
+    private static Tuning tuning(String... flags) {
+        return new Tuning(Config.ofFlags(flags).settings());
+    }
+
+    private static long put(RunningMember member, ByteString value) {
+        var request =
+                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value);
+        return KVGrpc.newBlockingStub(member.channel())
+                .put(request.build())
+                .getHeader()
+                .getRevision();
+    }
+
+    private Path backend() {
+        return dir.resolve("member/snap/db");
+    }
+
+    private String backendText() throws IOException {
+        return Files.readString(backend(), ISO_8859_1);
+    }
+
+    private static long syncs(Tuning tuning) throws IOException {
+        var fake = new FakeDisk(1);
+        var disk = tuning.disk(fake);
+        try (var file = disk.open(Path.of("/f"), OpenMode.CREATE)) {
+            file.sync();
+        }
+        disk.syncDirectory(Path.of("/"));
+        return fake.syncs();
+    }
+
+    @Test
+    void syncsAreSkippedOnlyOnRequest() throws IOException {
+        assertThat(syncs(tuning())).isEqualTo(2);
+        assertThat(syncs(tuning("--unsafe-no-fsync"))).isZero();
+    }
+
+    private static long lockedKibibytes() throws IOException {
+        var line = Files.readAllLines(Path.of("/proc/self/status")).stream()
+                .filter(one -> one.startsWith("VmLck"))
+                .findFirst();
+        return Long.parseLong(line.orElseThrow().replaceAll("\\D", ""));
+    }
+
+    @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "memory is locked only on Linux")
+    void aMappingIsLockedWhileItExists() throws IOException {
+        long before = lockedKibibytes();
+        var path = Files.write(dir.resolve("f"), new byte[16384]);
+        try (var file = tuning("--memory-mlock").disk(Disk.real()).open(path, OpenMode.READ);
+                var arena = Arena.ofConfined()) {
+            var _ = file.map(16384, arena);
+            assertThat(lockedKibibytes()).isGreaterThan(before);
+        }
+        assertThat(lockedKibibytes()).isEqualTo(before);
+    }
+
+    @Test
+    void theLimitsReachTheMember() {
+        var tuned = tuning("--snapshot-catchup-entries=7", "--compaction-batch-limit=9")
+                .environment(NodeEnvironment.of(TimeSource.system(), RaftTransport.NONE, PeerClient.NONE, 1, _ -> {}));
+        assertThat(tuned.logLimits().catchUpEntries()).isEqualTo(7);
+        assertThat(tuned.sizes().state().store().compactedRevisions()).isEqualTo(9);
+    }
+
+    @Test
+    void theBatchLimitCommitsWithoutTheTimerAndPasswordsHaveTheGivenCost() throws Exception {
+        try (var member =
+                new RunningMember(dir, "--backend-batch-interval=1h", "--backend-batch-limit=1", "--bcrypt-cost=5")) {
+            var _ = AuthGrpc.newBlockingStub(member.channel())
+                    .userAdd(AuthUserAddRequest.newBuilder()
+                            .setName("u")
+                            .setPassword("p")
+                            .build());
+            Await.await("the hash", Duration.ofSeconds(30), () -> backendText().contains("$2a$05$"));
+        }
+    }
+
+    @Test
+    void requestsAboveTheWarningDurationsAreLogged() throws Exception {
+        try (var applies = new LogLines("etcdserver");
+                var calls = new LogLines("etcdserver/api/v3rpc");
+                var member = new RunningMember(
+                        dir, "--warning-apply-duration=1ns", "--warning-unary-request-duration=1ns")) {
+            put(member, ByteString.copyFromUtf8("secret"));
+            assertThat(applies.lines).anyMatch(line -> line.contains("took too long"));
+            assertThat(calls.lines)
+                    .singleElement()
+                    .asString()
+                    .contains("/etcdserverpb.KV/Put")
+                    .doesNotContain("secret");
+        }
+    }
+
+    @Test
+    void theBackendIsDefragmentedAtStartupFromTheThreshold() throws Exception {
+        try (var member = new RunningMember(dir, "--online-defrag=false")) {
+            for (int i = 0; i < 3; i++) {
+                put(member, ByteString.copyFrom(new byte[1 << 20]));
+            }
+            var all = CompactionRequest.newBuilder()
+                    .setRevision(put(member, ByteString.EMPTY))
+                    .setPhysical(true);
+            var _ = KVGrpc.newBlockingStub(member.channel()).compact(all.build());
+        }
+        long size = Files.size(backend());
+        new RunningMember(dir, "--online-defrag=false", "--bootstrap-defrag-threshold-megabytes=50").close();
+        assertThat(backend()).hasSize(size);
+        new RunningMember(dir, "--online-defrag=false", "--bootstrap-defrag-threshold-megabytes=2").close();
+        assertThat(Files.size(backend())).isLessThan(size / 2);
+    }
+}
