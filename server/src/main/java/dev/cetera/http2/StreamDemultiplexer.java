@@ -200,6 +200,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         if (endOfStream && direct != null && direct.serve(streamId, data)) {
             return data.readableBytes() + padding;
         }
+        if (!endOfStream && !data.isReadable()) {
+            return padding; // grpc-java's deframer can fail on an empty buffer
+        }
         var page = pages.get(streamId);
         if (page != null) {
             return page.data(data, endOfStream) + padding;

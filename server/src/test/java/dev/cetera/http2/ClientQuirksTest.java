@@ -189,4 +189,18 @@ final class ClientQuirksTest {
             assertThat(status(eager.answer(1))).isEqualTo("0");
         }
     }
+
+    @Test
+    void emptyDataFramesBetweenMessagesAreIgnored() throws Exception {
+        var renewal =
+                FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(1).build());
+        client.headers(1, calling("Lease/LeaseKeepAlive"), 0);
+        for (int i = 0; i < 3; i++) {
+            client.frame(DATA, 0, 1, new byte[0]);
+            client.frame(DATA, 0, 1, new byte[0]);
+            client.frame(DATA, 0, 1, renewal);
+        }
+        client.frame(DATA, END_STREAM, 1, new byte[0]);
+        assertThat(status(client.answer(1))).isEqualTo("0");
+    }
 }
