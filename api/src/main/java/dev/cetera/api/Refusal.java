@@ -98,6 +98,13 @@ public enum Refusal {
 
     CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
 
+    /// A login of a user that has no password, or a password hash that is not Base64. Since etcd 3.5.
+    NO_PASSWORD_USER(Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
+    /// A new password that bcrypt would truncate. Since etcd 3.4.
+    PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
+    /// Specific to Cetera: etcd proposes the alarm, and 3.5 members crash at it.
+    UNKNOWN_ALARM_TYPE(Code.INVALID_ARGUMENT, "etcdserver: unknown alarm type"),
+
     /// A login at a member whose JWT configuration has no private key.
     VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
 

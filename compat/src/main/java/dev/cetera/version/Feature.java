@@ -26,6 +26,40 @@ public enum Feature {
     /// user name, so a member that checked them would keep keys that the others delete.
     UNCHECKED_LEASE_KEYS(since("3.2.0").and(before("3.3.0"))),
 
+    /// Permissions are checked at apply time in nested transactions, and for the `prev_kv` and the lease of a put in a
+    /// transaction.
+    DEEP_TXN_PERMISSIONS(since("3.4.0")),
+
+    /// The keys of a lease are not checked for a user with the root role, so an old auth revision does not matter.
+    ROOT_SKIPS_LEASE_KEYS(since("3.4.0")),
+
+    /// A permission whose key range is empty is rejected at apply time.
+    PERMISSION_RANGE_CHECK(since("3.4.0")),
+
+    /// Permissions with equal keys stay in the order in which they were granted, as with the sort of Go 1.19 and later.
+    STABLE_PERMISSION_ORDER(since("3.4.0")),
+
+    /// Users are stored with their `options`, and so can be without a password.
+    USER_OPTIONS(since("3.4.0")),
+
+    /// A password of more than 72 bytes is rejected and not truncated.
+    PASSWORD_LENGTH_LIMIT(since("3.4.0")),
+
+    /// Only NOSPACE and CORRUPT are proposed as alarms. etcd 3.4 stores other types, which crash 3.5.
+    ALARM_TYPE_CHECK(since("3.4.0")),
+
+    /// All members accept a hashed password. An entry with neither a password nor a hash stores no hash.
+    HASHED_PASSWORDS(since("3.5.0")),
+
+    /// Puts in nested transactions count towards the quota and are rejected under NOSPACE.
+    NESTED_PUTS_COST(since("3.5.0")),
+
+    /// Activating the alarm NONE has no effect.
+    NONE_ALARM_IGNORED(since("3.5.0")),
+
+    /// Permissions are checked at apply time for a transaction's top-level ranges. Before, only the proposer does so.
+    TXN_RANGE_PERMISSIONS(since("3.7.0")),
+
     /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
     /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
     MEMBER_BUCKET_REPAIR(since("3.4.0")),
@@ -93,6 +127,31 @@ public enum Feature {
 
     /// Leases with a negative ID, or the largest one, survive a restart.
     ALL_LEASE_IDS_RESTORED(since("3.4.20", "3.5.3")),
+
+    /// The nested transactions of [#DEEP_TXN_PERMISSIONS].
+    CHECKS_NESTED_TXN(since("3.4.42", "3.5.28", "3.6.9")),
+
+    /// The `prev_kv` and the lease of [#DEEP_TXN_PERMISSIONS].
+    CHECKS_TXN_PUT_OPTIONS(since("3.4.44", "3.5.30", "3.6.11")),
+
+    /// Applies as [#ROOT_SKIPS_LEASE_KEYS] says.
+    SKIPS_LEASE_KEYS_FOR_ROOT(since("3.4.27", "3.5.10")),
+
+    /// Applies as [#PERMISSION_RANGE_CHECK] says.
+    CHECKS_PERMISSION_RANGE(since("3.4.25", "3.5.8")),
+
+    /// Applies as [#NESTED_PUTS_COST] says.
+    COUNTS_NESTED_PUTS(since("3.5.33", "3.6.14", "3.7.1")),
+
+    /// Does not crash when the password of a user without `options` is changed.
+    TOLERATES_MISSING_USER_OPTIONS(before("3.5.0").or(since("3.5.8"))),
+
+    /// Loads permissions after a restart and after a snapshot.
+    RELOADS_PERMISSIONS(
+            before("3.4.20").or(since("3.4.22", "3.5.6")).or(since("3.5.0").and(before("3.5.5")))),
+
+    /// Never stores the consistent index without its entry's changes.
+    ATOMIC_CONSISTENT_INDEX(before("3.5.0").or(since("3.5.3"))),
 
     /// A permission whose key range is empty is certain to be accepted at apply time. Later releases may reject it,
     /// and their auth revision then falls behind.

@@ -25,11 +25,17 @@ import dev.cetera.api.etcdserverpb.AuthenticateResponse;
 import dev.cetera.api.etcdserverpb.InternalAuthenticateRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.AuthStore;
+import dev.cetera.auth.Bcrypt;
 import dev.cetera.auth.PasswordHasher;
+import dev.cetera.golang.GoBase64;
 import dev.cetera.golang.GoString;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Applies log entries that concern users and roles. Confined to the applier.
@@ -40,8 +46,11 @@ final class AuthApplier {
 
     private final AuthStore authStore;
     private final PasswordHasher passwordHasher;
+    private final Supplier<@Nullable Version> cluster;
 
-    AuthApplier(AuthStore authStore, PasswordHasher passwordHasher) {
+    /// @param cluster the cluster version at the entry being applied
+    AuthApplier(AuthStore authStore, PasswordHasher passwordHasher, Supplier<@Nullable Version> cluster) {
+        this.cluster = cluster;
         this.authStore = authStore;
         this.passwordHasher = passwordHasher;
     }
@@ -156,27 +165,47 @@ final class AuthApplier {
     }
 
     private Outcome<AuthUserAddResponse> add(AuthUserAddRequest request) {
+        boolean noPassword = request.getOptions().getNoPassword();
         var refusal = authStore.refusesUser(request.getName());
+        if (refusal == null && !noPassword) {
+            refusal = refusesPassword(request.getPassword(), request.getHashedPassword());
+        }
         if (refusal == null) {
-            var hash = request.getOptions().getNoPassword()
-                    ? NO_PASSWORD
-                    : hash(request.getPassword(), request.getHashedPassword());
-            refusal = authStore.addUser(request.getName(), hash);
+            var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
+            var options = Feature.USER_OPTIONS.in(cluster.get()) ? request.getOptions() : null;
+            refusal = authStore.addUser(request.getName(), hash, options);
         }
         return outcome(refusal, AuthUserAddResponse.getDefaultInstance());
     }
 
     private Outcome<AuthUserChangePasswordResponse> changePassword(AuthUserChangePasswordRequest request) {
+        boolean noPassword =
+                Feature.HASHED_PASSWORDS.in(cluster.get()) && authStore.now().hasNoPassword(request.getName());
         var refusal = authStore.rolesOf(request.getName()) == null ? Refusal.USER_NOT_FOUND : null;
+        if (refusal == null && !noPassword) {
+            refusal = refusesPassword(request.getPassword(), request.getHashedPassword());
+        }
         if (refusal == null) {
-            var hash = hash(request.getPassword(), request.getHashedPassword());
+            var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
             refusal = authStore.changePassword(request.getName(), hash);
         }
         return outcome(refusal, AuthUserChangePasswordResponse.getDefaultInstance());
     }
 
-    /// Members of etcd 3.3 propose passwords as they are, and each member hashes for itself.
+    /// etcd 3.5 and later report every failure to obtain a hash with the same error.
+    private @Nullable Refusal refusesPassword(String password, String hashed) {
+        boolean tooLong = hashed.isEmpty() && Bcrypt.isTooLong(password);
+        if (Feature.HASHED_PASSWORDS.in(cluster.get())) {
+            return tooLong || decoded(hashed) == null ? Refusal.NO_PASSWORD_USER : null;
+        }
+        return tooLong && Feature.PASSWORD_LENGTH_LIMIT.in(cluster.get()) ? Refusal.PASSWORD_TOO_LONG : null;
+    }
+
+    /// Members up to etcd 3.4 propose passwords in plain text, and each member hashes for itself.
     private ByteString hash(String password, String hashed) {
+        if (Feature.HASHED_PASSWORDS.in(cluster.get()) && (password.isEmpty() || !hashed.isEmpty())) {
+            return Objects.requireNonNull(decoded(hashed));
+        }
         if (hashed.isEmpty()) {
             return passwordHasher.hash(password);
         }
@@ -184,6 +213,15 @@ final class AuthApplier {
             return ByteString.copyFrom(Base64.getDecoder().decode(hashed));
         } catch (IllegalArgumentException _) {
             return NO_PASSWORD;
+        }
+    }
+
+    /// Null unless Go's decoder, which requires padding, accepts the text.
+    private static @Nullable ByteString decoded(String base64) {
+        try {
+            return ByteString.copyFrom(GoBase64.decode(base64));
+        } catch (IllegalArgumentException _) {
+            return null;
         }
     }
 

@@ -4,8 +4,11 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// How much room requests take, and whether there is some. The costs are etcd's estimates. Immutable.
 ///
@@ -15,19 +18,20 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
     private static final long PUT_OVERHEAD = 256;
     private static final long LEASE_COST = 64;
 
-    public boolean allows(InternalRaftRequest request) {
-        long cost = cost(request);
+    /// Whether there is space for an entry, as all members count it at a cluster version.
+    public boolean allows(InternalRaftRequest request, @Nullable Version cluster) {
+        long cost = cost(request, cluster);
         return cost == 0 || backendSize.getAsLong() + cost < limitBytes;
     }
 
-    /// As [#allows], but puts of nested transactions count too. For whoever decides for itself alone, before a
-    /// request is in the log: etcd counts the top level, and members must agree on what is in the log.
+    /// As [#allows], but puts of nested transactions always count. For whoever decides for itself alone, before a
+    /// request is in the log: etcd 3.4 counts the top level, and members must agree on what is in the log.
     public boolean admits(InternalRaftRequest request) {
         long cost = fullCost(request);
         return cost == 0 || backendSize.getAsLong() + cost < limitBytes;
     }
 
-    /// Whether all puts of a request are nested, where [#allows] and the alarm don't see them.
+    /// Whether all puts of a request are nested, where the alarm does not see them below 3.5.
     public static boolean hidesPuts(InternalRaftRequest request) {
         return cost(request) == 0 && fullCost(request) > 0;
     }
@@ -53,7 +57,11 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
     }
 
     /// 0 for requests that are never refused for want of space.
-    static long cost(InternalRaftRequest request) {
+    static long cost(InternalRaftRequest request, @Nullable Version cluster) {
+        return Feature.NESTED_PUTS_COST.in(cluster) ? fullCost(request) : cost(request);
+    }
+
+    private static long cost(InternalRaftRequest request) {
         if (request.hasPut()) {
             return cost(request.getPut());
         }

@@ -104,8 +104,9 @@ public final class StateMachine {
         this.store = store;
         this.lessor = lessor;
         this.alarms = alarms;
-        this.authStore = AuthStore.restore(loadedAccounts, this::store, credentialProviders.sessions());
-        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing());
+        this.authStore =
+                AuthStore.restore(loadedAccounts, this::store, credentialProviders.sessions(), this::clusterVersion);
+        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing(), this::clusterVersion);
         this.legacy = legacy;
         this.members = members;
         this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
@@ -393,7 +394,7 @@ public final class StateMachine {
             return new ApplyResult.Revoked(payload.id(), revoke(lease), lease);
         }
         // etcd applies what it has no room for and answers that there was none: all members must do the same.
-        boolean overQuota = !quota.allows(request);
+        boolean overQuota = !quota.allows(request, clusterVersion());
         Outcome<? extends Message> outcome = change(request, entry, nowNanos);
         boolean exceeded = overQuota && isCarriedOut(outcome);
         return new ApplyResult.Request(
@@ -417,21 +418,25 @@ public final class StateMachine {
         if (changes && alarms.raised(AlarmType.CORRUPT)) {
             return Refusal.CORRUPT;
         }
-        boolean grows = request.hasPut() || request.hasLeaseGrant() || Quota.cost(request) > 0;
+        boolean grows = request.hasPut() || request.hasLeaseGrant() || Quota.cost(request, clusterVersion()) > 0;
         return grows && alarms.raised(AlarmType.NOSPACE) ? Refusal.NO_SPACE : null;
     }
 
     private @Nullable Refusal refusalByRights(InternalRaftRequest request) {
         var authSnapshot = authStore.now();
         return authSnapshot.enabled()
-                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), judgedKeys())
+                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), judgedKeys(), clusterVersion())
                         .request(request)
                 : null;
     }
 
+    private @Nullable Version clusterVersion() {
+        return members.now().version();
+    }
+
     /// The keys of a lease on which permissions are checked at apply time.
     private Authorization.LeasedKeys judgedKeys() {
-        return Feature.UNCHECKED_LEASE_KEYS.in(members.now().version()) ? (_, _) -> null : lessor::nextKey;
+        return Feature.UNCHECKED_LEASE_KEYS.in(clusterVersion()) ? (_, _) -> null : lessor::nextKey;
     }
 
     private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)
@@ -539,7 +544,8 @@ public final class StateMachine {
                         .forEach(response::addAlarms);
             case ACTIVATE -> {
                 // No alarm of nobody encodes to nothing, and the file takes no empty key.
-                if (alarm.getSerializedSize() == 0) {
+                if (alarm.getSerializedSize() == 0
+                        || (request.getAlarm() == AlarmType.NONE && Feature.NONE_ALARM_IGNORED.in(clusterVersion()))) {
                     break;
                 }
                 if (alarms.raise(alarm)) {

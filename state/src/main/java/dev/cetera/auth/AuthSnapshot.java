@@ -57,6 +57,12 @@ public final class AuthSnapshot {
         return found == null ? null : found.getPassword();
     }
 
+    /// Whether a user was created with `no_password`, and so can never log in with one.
+    public boolean hasNoPassword(String user) {
+        var found = users.get(user);
+        return found != null && found.getOptions().getNoPassword();
+    }
+
     @Nullable
     User user(String name) {
         return users.get(name);

@@ -7,19 +7,23 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
+import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.golang.GoString;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The users, the roles and whether authentication is enabled. This state is replicated and stored in three buckets.
 ///
 /// Confined to the applier, except for [#now], which reads one volatile field. Changes are applied in log order. Each
-/// one increments the revision (except [#enable]) and is stored in the same bytes that etcd 3.3 would store, apart from
+/// one increments the revision (except [#enable]) and is stored in the same bytes that etcd would store, apart from
 /// password salts. A rejected change has no effect.
 public final class AuthStore {
     /// Where rows are kept.
@@ -58,13 +62,15 @@ public final class AuthStore {
 
     private final Rows rows;
     private final TokenListener tokenListener;
+    private final Supplier<@Nullable Version> cluster;
     private Map<String, User> users = Map.of();
     private Map<String, Role> roles = Map.of();
     private boolean enabled;
     private long revision;
     private volatile AuthSnapshot now;
 
-    private AuthStore(Rows rows, TokenListener tokenListener, Loaded loaded) {
+    private AuthStore(Rows rows, TokenListener tokenListener, Supplier<@Nullable Version> cluster, Loaded loaded) {
+        this.cluster = cluster;
         this.rows = rows;
         this.tokenListener = tokenListener;
         this.now = take(loaded);
@@ -100,8 +106,11 @@ public final class AuthStore {
     }
 
     /// The accounts that were kept. Those of a new database get their first revision stored.
-    public static AuthStore restore(Loaded loaded, Rows rows, TokenListener tokenListener) {
-        var authStore = new AuthStore(rows, tokenListener, loaded);
+    ///
+    /// @param cluster the cluster version at the entry being applied
+    public static AuthStore restore(
+            Loaded loaded, Rows rows, TokenListener tokenListener, Supplier<@Nullable Version> cluster) {
+        var authStore = new AuthStore(rows, tokenListener, cluster, loaded);
         if (authStore.revision == 0) {
             authStore.changed();
         }
@@ -181,12 +190,14 @@ public final class AuthStore {
     /// Makes a user without roles.
     ///
     /// @param hash of the password
-    public @Nullable Refusal addUser(String name, ByteString hash) {
+    /// @param options null to store none
+    public @Nullable Refusal addUser(String name, ByteString hash, @Nullable UserAddOptions options) {
         var refusal = refusesUser(name);
         if (refusal != null) {
             return refusal;
         }
-        put(User.newBuilder().setName(GoString.bytes(name)).setPassword(hash).build());
+        var user = User.newBuilder().setName(GoString.bytes(name)).setPassword(hash);
+        put((options == null ? user : user.setOptions(options)).build());
         changed();
         return null;
     }
@@ -257,16 +268,19 @@ public final class AuthStore {
         return null;
     }
 
-    /// As etcd 3.3 writes a user: what later releases know of it beyond this is dropped.
-    private static User withRoles(User user, List<String> roles) {
-        return User.newBuilder()
+    /// Drops the fields that etcd does not know at the cluster version.
+    private User withRoles(User user, List<String> roles) {
+        var changed = User.newBuilder()
                 .setName(user.getName())
                 .setPassword(user.getPassword())
-                .addAllRoles(roles)
-                .build();
+                .addAllRoles(roles);
+        if (user.hasOptions() && Feature.USER_OPTIONS.in(cluster.get())) {
+            changed.setOptions(user.getOptions());
+        }
+        return changed.build();
     }
 
-    private static User without(User user, String role) {
+    private User without(User user, String role) {
         return withRoles(
                 user,
                 user.getRolesList().stream().filter(each -> !each.equals(role)).toList());
@@ -322,12 +336,15 @@ public final class AuthStore {
         if (permission == null) {
             return Refusal.PERMISSION_NOT_GIVEN;
         }
+        if (Feature.PERMISSION_RANGE_CHECK.in(cluster.get()) && isWithoutKeys(permission)) {
+            return Refusal.INVALID_AUTH_MANAGEMENT;
+        }
         var role = roles.get(name);
         if (role == null) {
             return Refusal.ROLE_NOT_FOUND;
         }
         var permissions = new ArrayList<>(role.getKeyPermissionList());
-        PermissionOrder.put(permissions, permission);
+        PermissionOrder.put(permissions, permission, Feature.STABLE_PERMISSION_ORDER.in(cluster.get()));
         put(role.toBuilder()
                 .clearKeyPermission()
                 .addAllKeyPermission(permissions)
@@ -363,7 +380,7 @@ public final class AuthStore {
         if (!enabled) {
             return Refusal.AUTH_NOT_ENABLED;
         }
-        if (!users.containsKey(name)) {
+        if (!users.containsKey(name) || now.hasNoPassword(name)) {
             return Refusal.AUTH_FAILED;
         }
         // What is no text can't be sent on as the name of who asks.

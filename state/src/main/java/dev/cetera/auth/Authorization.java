@@ -9,22 +9,32 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// What each request needs, and whether somebody has it: the one decision for every way into the keys. Null is
 /// yes. Immutable.
 ///
-/// There are two measures. [#door] is that of a member that decides for itself: everything that a request
-/// could touch or show, at every depth, in both branches of a transaction. [#log] is that of an entry of the
-/// log, which all members must judge alike: it leaves out what etcd 3.3 leaves out (transactions in
-/// transactions, the earlier value and the lease of a put in a transaction) and the ranges of a transaction's
-/// own branches, which members other than the proposer don't see.
+/// There are two levels. [#door] is the check at admission: everything that a request could touch or show, at every
+/// depth, in both branches of a transaction. [#log] is the check at apply time, on which all members must agree, so it
+/// leaves out what etcd leaves out at the cluster version: below 3.4 nested transactions and the previous value and
+/// lease of a put in a transaction, and below 3.7 a transaction's top-level ranges, which only the proposer sees.
 public final class Authorization {
-    /// How deep to look.
-    private enum Measure {
-        DOOR,
-        LOG
+    /// What is checked.
+    ///
+    /// @param admission the requirements that etcd's log does not have
+    private record Rules(boolean admission, boolean deepTxn, boolean topLevelRanges, boolean rootSkipsLeaseKeys) {
+        static final Rules ADMISSION = new Rules(true, true, true, false);
+
+        static Rules at(@Nullable Version cluster) {
+            return new Rules(
+                    false,
+                    Feature.DEEP_TXN_PERMISSIONS.in(cluster),
+                    Feature.TXN_RANGE_PERMISSIONS.in(cluster),
+                    Feature.ROOT_SKIPS_LEASE_KEYS.in(cluster));
+        }
     }
 
     /// What hangs on leases, in the order of keys.
@@ -40,27 +50,28 @@ public final class Authorization {
     private final AuthSnapshot authSnapshot;
     private final AuthInfo who;
     private final LeasedKeys leases;
-    private final Measure measure;
+    private final Rules rules;
 
-    private Authorization(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, Measure measure) {
+    private Authorization(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, Rules rules) {
         this.authSnapshot = authSnapshot;
         this.who = who;
         this.leases = leases;
-        this.measure = measure;
+        this.rules = rules;
     }
 
-    /// The measure of a member that decides for itself.
+    /// The check at admission.
     ///
     /// @param leases what is attached to them
     public static Authorization door(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases) {
-        return new Authorization(authSnapshot, who, leases, Measure.DOOR);
+        return new Authorization(authSnapshot, who, leases, Rules.ADMISSION);
     }
 
-    /// The measure of an entry of the log.
+    /// The check at apply time, at a cluster version.
     ///
     /// @param leases as for [#door]
-    public static Authorization log(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases) {
-        return new Authorization(authSnapshot, who, leases, Measure.LOG);
+    public static Authorization log(
+            AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, @Nullable Version cluster) {
+        return new Authorization(authSnapshot, who, leases, Rules.at(cluster));
     }
 
     // ---- entries ----
@@ -102,7 +113,7 @@ public final class Authorization {
             return range(request.getRange());
         }
         if (request.hasLeaseRevoke()) {
-            return measure == Measure.DOOR
+            return rules.admission()
                     ? leaseRevoke(request.getLeaseRevoke().getID())
                     : lease(request.getLeaseRevoke().getID());
         }
@@ -116,7 +127,7 @@ public final class Authorization {
         if (isAdministration(request)) {
             return authSnapshot.isRoot(who);
         }
-        return measure == Measure.DOOR ? demandedHere(request) : null;
+        return rules.admission() ? demandedHere(request) : null;
     }
 
     /// What etcd 3.3 lets anybody do, and its later releases don't.
@@ -139,6 +150,7 @@ public final class Authorization {
     private static boolean isAdministration(InternalRaftRequestOrBuilder request) {
         return request.hasAuthEnable()
                 || request.hasAuthDisable()
+                || request.hasAuthStatus()
                 || request.hasAuthUserAdd()
                 || request.hasAuthUserDelete()
                 || request.hasAuthUserChangePassword()
@@ -182,6 +194,10 @@ public final class Authorization {
 
     /// Whether such a request may be carried out.
     public @Nullable Refusal txn(TxnRequest txn) {
+        return txn(txn, rules.topLevelRanges());
+    }
+
+    private @Nullable Refusal txn(TxnRequest txn, boolean withRanges) {
         if (!authSnapshot.enabled()) {
             return null;
         }
@@ -191,20 +207,20 @@ public final class Authorization {
                 return refusal;
             }
         }
-        var refusal = branch(txn.getSuccessList());
-        return refusal != null ? refusal : branch(txn.getFailureList());
+        var refusal = branch(txn.getSuccessList(), withRanges);
+        return refusal != null ? refusal : branch(txn.getFailureList(), withRanges);
     }
 
-    private @Nullable Refusal branch(List<RequestOp> ops) {
+    private @Nullable Refusal branch(List<RequestOp> ops, boolean withRanges) {
         for (var op : ops) {
             var refusal = switch (op.getRequestCase()) {
-                case REQUEST_RANGE -> measure == Measure.DOOR ? range(op.getRequestRange()) : null;
+                case REQUEST_RANGE -> withRanges ? range(op.getRequestRange()) : null;
                 case REQUEST_PUT ->
-                    measure == Measure.DOOR
+                    rules.deepTxn()
                             ? put(op.getRequestPut())
                             : write(op.getRequestPut().getKey(), ByteString.EMPTY);
                 case REQUEST_DELETE_RANGE -> delete(op.getRequestDeleteRange());
-                case REQUEST_TXN -> measure == Measure.DOOR ? txn(op.getRequestTxn()) : null;
+                case REQUEST_TXN -> rules.deepTxn() ? txn(op.getRequestTxn(), true) : null;
                 case REQUEST_NOT_SET -> null;
             };
             if (refusal != null) {
@@ -248,7 +264,7 @@ public final class Authorization {
     /// Whoever revokes a lease, or hangs a key on it, has all its keys in hand. There may be many, and each put of one
     /// asks: so it is not each key that is looked at, but each range that was granted.
     public @Nullable Refusal lease(long id) {
-        if (!authSnapshot.enabled()) {
+        if (!authSnapshot.enabled() || (rules.rootSkipsLeaseKeys() && root() == null)) {
             return null;
         }
         var key = leases.next(id, FIRST);

@@ -35,6 +35,11 @@ public final class Bcrypt implements PasswordHasher {
         this.verifier = BCrypt.verifyer(version, LongPasswordStrategies.truncate(version));
     }
 
+    /// Whether a password has bytes that its hash would not depend on.
+    public static boolean isTooLong(String password) {
+        return GoString.bytes(password).size() > MAX_BYTES;
+    }
+
     @Override
     public ByteString hash(String password) {
         return ByteString.copyFrom(hasher.hash(cost, GoString.bytes(password).toByteArray()));

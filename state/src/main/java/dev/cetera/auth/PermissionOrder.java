@@ -22,7 +22,8 @@ final class PermissionOrder {
 
     private PermissionOrder() {}
 
-    static void put(List<Permission> permissions, Permission granted) {
+    /// @param stable whether to sort as Go 1.19 and later do, which keep the order of up to twelve equal elements
+    static void put(List<Permission> permissions, Permission granted, boolean stable) {
         int at = 0;
         while (at < permissions.size() && BY_KEY.compare(permissions.get(at), granted) < 0) {
             at++;
@@ -36,7 +37,9 @@ final class PermissionOrder {
             permissions.set(at, clean);
         } else {
             permissions.add(clean);
-            exchangeFarApart(permissions);
+            if (!stable) {
+                exchangeFarApart(permissions);
+            }
             permissions.sort(BY_KEY);
         }
     }

@@ -23,6 +23,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,6 +45,19 @@ final class Machine {
     }
 
     Machine(FakeDisk disk, long quotaBytes, CredentialProviders credentialProviders) throws IOException {
+        this(disk, quotaBytes, credentialProviders, RELEASE);
+    }
+
+    /// A machine whose cluster version is 3.`minor`.
+    static Machine atVersion(int minor) throws IOException {
+        var machine =
+                new Machine(new FakeDisk(1), Long.MAX_VALUE, CredentialProviders.withoutSessions(), Releases.NEWEST);
+        machine.entry(Members.setVersion(1, new Version(3, minor, 0)).toByteArray());
+        return machine;
+    }
+
+    private Machine(FakeDisk disk, long quotaBytes, CredentialProviders credentialProviders, Version release)
+            throws IOException {
         var legacy = new V2Store();
         state = StateMachine.open(
                         Backend.open(disk, DB),
@@ -51,7 +65,7 @@ final class Machine {
                         new Members(legacy),
                         2,
                         quotaBytes,
-                        RELEASE,
+                        release,
                         credentialProviders,
                         told::add)
                 .machine();

@@ -42,10 +42,14 @@ class AuthorizationTest {
         var authSnapshot =
                 new AuthSnapshot(true, REVISION, Map.of("root", root, "writer", writer), Map.of("role", role));
         lookUps = 0;
-        return Authorization.log(authSnapshot, new AuthInfo(user, revision), (_, from) -> {
-                    lookUps++;
-                    return leased.ceiling(from);
-                })
+        return Authorization.log(
+                        authSnapshot,
+                        new AuthInfo(user, revision),
+                        (_, from) -> {
+                            lookUps++;
+                            return leased.ceiling(from);
+                        },
+                        null)
                 .lease(1);
     }
 

@@ -4,9 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -18,7 +21,7 @@ import java.util.TreeSet;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The auth state at one point in the log, and the permissions that a log entry requires under etcd 3.3's rules.
+/// The auth state at one point in the log, and the permissions that a log entry requires at a cluster version.
 /// Immutable.
 ///
 /// @param revision incremented by every change except enabling authentication
@@ -76,25 +79,29 @@ public record AuthModel(
     /// Whether an entry may be applied.
     ///
     /// @param keysOfLease what is attached to a lease
-    public boolean allows(InternalRaftRequest request, LongFunction<? extends Collection<ByteString>> keysOfLease) {
+    public boolean allows(
+            InternalRaftRequest request,
+            LongFunction<? extends Collection<ByteString>> keysOfLease,
+            @Nullable Version cluster) {
         if (!enabled) {
             return true;
         }
         var who = request.getHeader();
         if (request.hasPut()) {
-            var put = request.getPut();
-            return mayWrite(who, put.getKey())
-                    && (put.getLease() == 0 || mayWriteAll(who, keysOfLease.apply(put.getLease())))
-                    && (!put.getPrevKv() || may(who, Use.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
+            return mayPut(who, request.getPut(), keysOfLease);
         }
         if (request.hasDeleteRange()) {
             return mayDelete(who, request.getDeleteRange());
         }
         if (request.hasTxn()) {
-            return mayTxn(who, request.getTxn());
+            return Feature.DEEP_TXN_PERMISSIONS.in(cluster)
+                    ? mayDeepTxn(who, request.getTxn(), keysOfLease, Feature.TXN_RANGE_PERMISSIONS.in(cluster))
+                    : mayTxn(who, request.getTxn());
         }
         if (request.hasLeaseRevoke()) {
-            return mayWriteAll(who, keysOfLease.apply(request.getLeaseRevoke().getID()));
+            return (Feature.ROOT_SKIPS_LEASE_KEYS.in(cluster) && isRoot(who))
+                    || mayWriteAll(
+                            who, keysOfLease.apply(request.getLeaseRevoke().getID()));
         }
         if (request.hasAuthUserGet()) {
             return isRoot(who) || request.getAuthUserGet().getName().equals(who.getUsername());
@@ -127,6 +134,37 @@ public record AuthModel(
                     case REQUEST_DELETE_RANGE -> mayDelete(who, op.getRequestDeleteRange());
                     case REQUEST_RANGE, REQUEST_TXN, REQUEST_NOT_SET -> true;
                 });
+    }
+
+    /// Everything is checked, except the ranges of the outermost transaction before 3.7.
+    private boolean mayDeepTxn(
+            RequestHeader who,
+            TxnRequest txn,
+            LongFunction<? extends Collection<ByteString>> keysOfLease,
+            boolean ranges) {
+        var ops = new ArrayList<RequestOp>(txn.getSuccessList());
+        ops.addAll(txn.getFailureList());
+        return mayTxn(who, txn)
+                && ops.stream().allMatch(op -> switch (op.getRequestCase()) {
+                    case REQUEST_PUT -> mayPut(who, op.getRequestPut(), keysOfLease);
+                    case REQUEST_RANGE ->
+                        !ranges
+                                || may(
+                                        who,
+                                        Use.READ,
+                                        KeyRange.of(
+                                                op.getRequestRange().getKey(),
+                                                op.getRequestRange().getRangeEnd()));
+                    case REQUEST_TXN -> mayDeepTxn(who, op.getRequestTxn(), keysOfLease, true);
+                    case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> true;
+                });
+    }
+
+    private boolean mayPut(
+            RequestHeader who, PutRequest put, LongFunction<? extends Collection<ByteString>> keysOfLease) {
+        return mayWrite(who, put.getKey())
+                && (put.getLease() == 0 || mayWriteAll(who, keysOfLease.apply(put.getLease())))
+                && (!put.getPrevKv() || may(who, Use.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
     }
 
     private boolean mayDelete(RequestHeader who, DeleteRangeRequest delete) {
@@ -182,7 +220,12 @@ public record AuthModel(
     }
 
     /// What follows from a request that is allowed; the same when it changes nothing, for any reason.
-    public AuthModel after(InternalRaftRequest request) {
+    public AuthModel after(InternalRaftRequest request, @Nullable Version cluster) {
+        if (request.hasAuthRoleGrantPermission()
+                && Feature.PERMISSION_RANGE_CHECK.in(cluster)
+                && isEmpty(request.getAuthRoleGrantPermission().getPerm())) {
+            return this;
+        }
         if (request.hasAuthEnable()) {
             return rolesOf(ROOT).contains(ROOT) ? new AuthModel(true, revision, users, roles) : this;
         }
@@ -191,8 +234,14 @@ public record AuthModel(
         }
         var changedUsers = copyOfUsers();
         var changedRoles = new TreeMap<String, List<Permission>>(roles);
-        boolean changed = changeUsers(request, changedUsers) || changeRoles(request, changedUsers, changedRoles);
+        boolean changed =
+                changeUsers(request, changedUsers) || changeRoles(request, changedUsers, changedRoles, cluster);
         return changed ? new AuthModel(enabled, revision + 1, changedUsers, changedRoles) : this;
+    }
+
+    private static boolean isEmpty(Permission permission) {
+        var key = permission.getKey();
+        return key.isEmpty() || !KeyRange.of(key, permission.getRangeEnd()).contains(key);
     }
 
     private SortedMap<String, SortedSet<String>> copyOfUsers() {
@@ -231,7 +280,8 @@ public record AuthModel(
     private boolean changeRoles(
             InternalRaftRequest request,
             SortedMap<String, SortedSet<String>> changedUsers,
-            SortedMap<String, List<Permission>> changed) {
+            SortedMap<String, List<Permission>> changed,
+            @Nullable Version cluster) {
         if (request.hasAuthRoleAdd()) {
             var name = request.getAuthRoleAdd().getName();
             return !name.isEmpty() && changed.putIfAbsent(name, List.of()) == null;
@@ -250,7 +300,7 @@ public record AuthModel(
             if (before == null) {
                 return false;
             }
-            changed.put(grant.getName(), granted(before, grant.getPerm()));
+            changed.put(grant.getName(), granted(before, grant.getPerm(), cluster));
             return true;
         }
         if (request.hasAuthRoleRevokePermission()) {
@@ -266,7 +316,7 @@ public record AuthModel(
     }
 
     /// A grant replaces the first one of its key if that has the same range; otherwise it comes in addition.
-    private static List<Permission> granted(List<Permission> before, Permission grant) {
+    private static List<Permission> granted(List<Permission> before, Permission grant, @Nullable Version cluster) {
         var order = ByteString.unsignedLexicographicalComparator();
         var after = new ArrayList<>(before);
         var first = before.stream()
@@ -279,15 +329,16 @@ public record AuthModel(
             after.set(before.indexOf(first), grant);
         } else {
             after.add(grant);
-            sort(after);
+            sort(after, Feature.STABLE_PERMISSION_ORDER.in(cluster));
         }
         return List.copyOf(after);
     }
 
     /// As the Go of etcd 3.3 does with up to twelve: first those that stand six places apart, then neighbours.
-    private static void sort(List<Permission> permissions) {
+    /// Later Go compares only neighbours.
+    private static void sort(List<Permission> permissions, boolean stable) {
         var order = ByteString.unsignedLexicographicalComparator();
-        for (int gap : permissions.size() <= 12 ? List.of(6, 1) : List.of(1)) {
+        for (int gap : !stable && permissions.size() <= 12 ? List.of(6, 1) : List.of(1)) {
             for (int i = gap; i < permissions.size(); i++) {
                 for (int at = i; at >= gap; at -= gap) {
                     var one = permissions.get(at - gap);

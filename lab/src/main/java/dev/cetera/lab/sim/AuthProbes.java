@@ -81,7 +81,8 @@ final class AuthProbes {
                     .build();
             compare(
                     needs.leaseRenew(lease) == null,
-                    authModel.allows(end, this::attached),
+                    authModel.allows(
+                            end, this::attached, host.engine().membership().version()),
                     user,
                     () -> "keep alive lease " + lease);
         }
@@ -95,7 +96,8 @@ final class AuthProbes {
                     empty.setField(kind, empty.newBuilderForField(kind).build()).build();
             compare(
                     needs.request(request) == null,
-                    authModel.allows(request, this::attached),
+                    authModel.allows(
+                            request, this::attached, host.engine().membership().version()),
                     user,
                     () -> "ask for " + kind.getName());
         }

@@ -14,8 +14,8 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
@@ -34,6 +34,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,6 +56,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The log that all members must agree on, with the model's state after each entry and the result of each request. The
@@ -122,6 +124,7 @@ final class ReferenceLog {
     private final Model model = new Model();
     private final Listener listener;
     private AuthModel authModel = AuthModel.NOBODY;
+    private @Nullable Version clusterVersion;
     private Set<Long> members = Set.of();
     private final Map<Long, List<String>> peerUrls = new TreeMap<>();
     private @Nullable Version downgradeTarget;
@@ -298,7 +301,12 @@ final class ReferenceLog {
             reconfigure(entry);
             return;
         }
-        switch (EntryPayload.decode(entry.data())) {
+        var decoded = EntryPayload.decode(entry.data());
+        var version = Members.versionSetBy(decoded);
+        if (version != null) {
+            clusterVersion = version;
+        }
+        switch (decoded) {
             case EntryPayload.Empty() -> {}
             case EntryPayload.V2(var request) -> {
                 once(request.getID(), entry);
@@ -344,12 +352,12 @@ final class ReferenceLog {
         if (changesData(request) && alarms.contains(AlarmType.CORRUPT)) {
             return; // refused
         }
-        if (!authModel.allows(request, model::attached)) {
+        if (!authModel.allows(request, model::attached, clusterVersion)) {
             return; // refused
         }
         if (AuthModel.isAboutAccounts(request)) {
             var before = authModel;
-            authModel = before.after(request);
+            authModel = before.after(request, clusterVersion);
             followTokens(request, before);
             return;
         }
@@ -419,13 +427,16 @@ final class ReferenceLog {
                 || request.hasLeaseRevoke();
     }
 
-    /// What is refused while there is no space; of a transaction only the puts of its own branches count.
-    private static boolean grows(InternalRaftRequest request) {
-        var txn = request.getTxn();
-        return request.hasPut()
-                || request.hasLeaseGrant()
-                || txn.getSuccessList().stream().anyMatch(RequestOp::hasRequestPut)
-                || txn.getFailureList().stream().anyMatch(RequestOp::hasRequestPut);
+    /// What is refused while there is no space.
+    private boolean grows(InternalRaftRequest request) {
+        return request.hasPut() || request.hasLeaseGrant() || puts(request.getTxn());
+    }
+
+    /// Below 3.5, only the puts of the transaction's own branches count.
+    private boolean puts(TxnRequest txn) {
+        boolean nested = Feature.NESTED_PUTS_COST.in(clusterVersion);
+        return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                .anyMatch(op -> op.hasRequestPut() || (nested && op.hasRequestTxn() && puts(op.getRequestTxn())));
     }
 
     /// A request must not be carried out twice. Its number alone may come again: it is made of the wall clock

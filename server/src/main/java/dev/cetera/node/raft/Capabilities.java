@@ -24,6 +24,9 @@ public record Capabilities(@Nullable Version version) {
         if (request.hasAlarm() && !Feature.CORRUPT_ALARM.in(version) && raisesCorrupt(request.getAlarm())) {
             return Refusal.CORRUPT_ALARM_NEEDS_NEWER_CLUSTER;
         }
+        if (request.hasAlarm() && Feature.ALARM_TYPE_CHECK.in(version) && raisesUnknown(request.getAlarm())) {
+            return Refusal.UNKNOWN_ALARM_TYPE;
+        }
         return null;
     }
 
@@ -46,5 +49,9 @@ public record Capabilities(@Nullable Version version) {
     /// Members of 3.2 would go on writing, and the others not.
     private static boolean raisesCorrupt(AlarmRequest alarm) {
         return alarm.getAction() == AlarmRequest.AlarmAction.ACTIVATE && alarm.getAlarm() == AlarmType.CORRUPT;
+    }
+
+    private static boolean raisesUnknown(AlarmRequest alarm) {
+        return alarm.getAction() == AlarmRequest.AlarmAction.ACTIVATE && alarm.getAlarm() == AlarmType.UNRECOGNIZED;
     }
 }

@@ -3,6 +3,7 @@ package dev.cetera.node.request;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
@@ -12,8 +13,10 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
+import dev.cetera.version.Feature;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// password. If all other members report that they run Cetera, the entry carries the hash instead, in etcd 3.5's
 /// format, together with a password that no one knows. An etcd member that joins later and applies the entry then
 /// admits no one, whereas an empty password would admit everyone. If any member does not respond, etcd 3.3's format is
-/// used.
+/// used. From cluster version 3.5 on, the entry always carries the hash.
 ///
 /// Thread-safe: stateless.
 final class AuthRequests {
@@ -61,6 +64,12 @@ final class AuthRequests {
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
         if (request.hasAuthUserAdd()) {
             var add = request.getAuthUserAdd();
+            if (add.getOptions().getNoPassword() && has(Feature.USER_OPTIONS)) {
+                var user = added(add, new Form(engine.hashing().unknowable(), "")).toBuilder()
+                        .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+                requests.propose(authorizer, request.setAuthUserAdd(user), type, callback);
+                return;
+            }
             var password = add.getOptions().getNoPassword() ? engine.hashing().unknowable() : add.getPassword();
             hashed(
                     password,
@@ -68,6 +77,13 @@ final class AuthRequests {
                     form -> requests.propose(authorizer, request.setAuthUserAdd(added(add, form)), type, callback));
         } else if (request.hasAuthUserChangePassword()) {
             var change = request.getAuthUserChangePassword();
+            if (change.getPassword().isEmpty() && has(Feature.HASHED_PASSWORDS)) {
+                // As in etcd, the client may supply the hash; without one, the user can no longer log in.
+                var hash = change.getHashedPassword();
+                var form = new Form(hash.isEmpty() ? "" : engine.hashing().unknowable(), hash);
+                requests.propose(authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback);
+                return;
+            }
             hashed(
                     change.getPassword(),
                     callback,
@@ -75,6 +91,10 @@ final class AuthRequests {
                             authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback));
         } else if (request.hasAuthRoleGrantPermission()
                 && AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())) {
+            if (has(Feature.PERMISSION_RANGE_CHECK)) {
+                callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
+                return;
+            }
             var _ = others.all(PeerClient.Versions::takesPermissionsWithoutKeys).thenAccept(all -> {
                 if (all) {
                     requests.propose(authorizer, request, type, callback);
@@ -85,6 +105,10 @@ final class AuthRequests {
         } else {
             requests.propose(authorizer, request, type, callback);
         }
+    }
+
+    private boolean has(Feature feature) {
+        return feature.in(engine.membership().version());
     }
 
     /// What would stop the process of every member of etcd 3.3 when it is applied.
@@ -131,7 +155,14 @@ final class AuthRequests {
     }
 
     private void hashed(String password, Callback<?> callback, Consumer<Form> then) {
-        var _ = others.all(PeerClient.Versions::takesHashes).thenAccept(all -> {
+        if (Bcrypt.isTooLong(password) && has(Feature.PASSWORD_LENGTH_LIMIT)) {
+            callback.refused(Refusal.PASSWORD_TOO_LONG);
+            return;
+        }
+        var takeHashes = has(Feature.HASHED_PASSWORDS)
+                ? CompletableFuture.completedFuture(true)
+                : others.all(PeerClient.Versions::takesHashes);
+        var _ = takeHashes.thenAccept(all -> {
             if (!all) {
                 var part = hashedPart(password);
                 if (part.isValidUtf8()) {

@@ -17,6 +17,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.token.TokenProvider;
+import dev.cetera.version.Feature;
 import java.util.function.Supplier;
 
 /// Issues tokens for passwords and resolves tokens to users. A password check costs as much as hundreds of other
@@ -94,6 +95,13 @@ final class Authenticator {
         var under = rights.get();
         if (!under.enabled()) {
             callback.refused(Refusal.AUTH_NOT_ENABLED);
+            return;
+        }
+        if (under.hasNoPassword(request.getName())) {
+            callback.refused(
+                    Feature.HASHED_PASSWORDS.in(engine.membership().version())
+                            ? Refusal.NO_PASSWORD_USER
+                            : Refusal.AUTH_FAILED);
             return;
         }
         work.later(callback, () -> {

@@ -54,11 +54,13 @@ final class MaintenanceRequests {
     }
 
     /// No alarm, of nobody. It encodes to nothing, and members of etcd would store it under that: their file takes
-    /// no empty key, so the entry would end them, and again at each start.
-    private static boolean raisesNothing(AlarmRequest request) {
+    /// no empty key, so the entry would end them, and again at each start. With a member ID, etcd 3.4 stores
+    /// it and 3.5 does not.
+    private boolean raisesNothing(AlarmRequest request) {
         return request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.NONE
-                && request.getMemberID() == 0;
+                && (request.getMemberID() == 0
+                        || Feature.ALARM_TYPE_CHECK.in(engine.membership().version()));
     }
 
     void status(Callback<StatusResponse> callback) {

@@ -50,6 +50,7 @@ final class VersionMonitor {
     private final Supplier<Version> presented;
     private final long downgradeCheckNanos;
 
+    private final PatchReleaseWarnings patchWarnings = new PatchReleaseWarnings(LOG::warning);
     private final AtomicBoolean asking = new AtomicBoolean();
 
     /// Whether the outcome of the round under way is still to be acted on.
@@ -131,6 +132,7 @@ final class VersionMonitor {
         var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     var releases = answers.stream().map(CompletableFuture::join).toList();
+                    patchWarnings.check(releases, now.version());
                     var decision = decide(releases, ownRelease());
                     if (open.compareAndSet(true, false)) {
                         decided(decision);
