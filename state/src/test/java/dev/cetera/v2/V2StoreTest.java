@@ -339,8 +339,7 @@ final class V2StoreTest {
         var deep = "{\"Root\":" + "{\"Children\":{\"a\":".repeat(3000) + "{}" + "}}".repeat(3000) + "}";
         assertUnreadable(deep, "deeper than its size");
         assertUnreadable(
-                "{\"Root\":{\"ExpireTime\":\"+999999999-12-31T23:59:59Z\",\"Children\":{}}}",
-                "an invalid timestamp");
+                "{\"Root\":{\"ExpireTime\":\"+999999999-12-31T23:59:59Z\",\"Children\":{}}}", "an invalid timestamp");
     }
 
     // ---- bytes that are not UTF-8 ----
