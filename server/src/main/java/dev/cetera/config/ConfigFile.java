@@ -62,6 +62,10 @@ final class ConfigFile {
             "proxy-write-timeout",
             "proxy-read-timeout");
 
+    private static final String RETENTION = "auto-compaction-retention";
+    /// String keys that need no quotes. The retention is a number of hours in etcd 3.2.
+    private static final Set<String> NUMBER_OR_STRING = Set.of(RETENTION, "initial-cluster-release");
+
     private static final String OUTER = "configYAML";
     private static final String PROXY_OUTER = "configProxy";
 
@@ -182,9 +186,14 @@ final class ConfigFile {
                 proxy.put(key, text(spec, PROXY_OUTER, key, entry.getValue()));
             }
         }
+        if (all.get(RETENTION) instanceof Value.Numeric) {
+            texts.putIfAbsent("auto-compaction-mode", "periodic");
+        }
         setUrls(texts);
         setGates(texts.remove(FeatureGate.FLAG));
-        setChoice("v2-deprecation", texts.remove("v2-deprecation"), "v2-deprecation");
+        for (var name : List.of("initial-cluster-release", "v2-deprecation")) {
+            setChoice(name, texts.remove(name), name);
+        }
         texts.forEach(flags::put);
         setProxy(proxy);
     }
@@ -214,6 +223,9 @@ final class ConfigFile {
     private static String text(FlagSpec spec, String outer, String key, Value value) throws BadFile {
         var where = "struct field " + outer + "." + key + " of type ";
         boolean proxy = outer.equals(PROXY_OUTER);
+        if (NUMBER_OR_STRING.contains(key) && value instanceof Value.Numeric(var number)) {
+            return number;
+        }
         if (key.equals("log-output") && value instanceof Value.Items) {
             return list(value, where); // a string up to etcd 3.3, a sequence in 3.4
         }

@@ -200,7 +200,7 @@ final class ConfigFileTest {
                 "quota-backend-bytes: 1e9 | string into Go struct field configYAML.quota-backend-bytes of type int64",
                 "grpc-keepalive-min-time: 5s | string into Go struct field configYAML.grpc-keepalive-min-time of type "
                         + "time.Duration",
-                "auto-compaction-retention: 24 | number into Go struct field configYAML.auto-compaction-retention of "
+                "initial-cluster-token: 24 | number into Go struct field configYAML.initial-cluster-token of "
                         + "type string",
                 "cipher-suites: foo | string into Go struct field configYAML.cipher-suites of type []string",
                 "cipher-suites: [1] | number into Go struct field configYAML.cipher-suites of type string",

@@ -147,6 +147,16 @@ final class LaterReleasesTest {
     }
 
     @Test
+    void aRetentionAndAReleaseNeedNoQuotes() throws IOException {
+        var config = file("auto-compaction-retention: 1\ninitial-cluster-release: 3.6")
+                .config();
+        assertThat(config.retention())
+                .isEqualTo(new Retention.Period(Duration.ofHours(1).toNanos()));
+        assertThat(config.settings().text("initial-cluster-release")).isEqualTo("3.6");
+        assertThat(file("initial-cluster-release: 3.9", StandardCharsets.UTF_8)).isInstanceOf(Outcome.Fatal.class);
+    }
+
+    @Test
     void aFileOfVariablesIsRecognized() throws IOException {
         assertThat(file("# [member]\n\nETCD_NAME=\"a\"\n", StandardCharsets.UTF_8))
                 .isInstanceOfSatisfying(

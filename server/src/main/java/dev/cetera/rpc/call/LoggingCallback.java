@@ -21,6 +21,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /// A callback that logs the request before passing on the response, as etcd does at debug level and for
@@ -64,7 +65,8 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
             return;
         }
         var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(took);
-        var address = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        var address =
+                Objects.toString(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "No remote client info.");
         var remote = address.substring(address.indexOf('/') + 1);
         var method = "/" + call.getMethodDescriptor().getFullMethodName();
         var figures = figures(response);
