@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class VersionTest {
     @Test
@@ -19,6 +21,29 @@ class VersionTest {
         for (var bad : List.of("", "3", "3.3", "a.b.c", "not_decided", "3.3.0.0")) {
             assertThat(Version.parse(bad)).as(bad).isNull();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3.2.0,3.3.27,,3.3.0",
+        "3.0.0,3.7.1,,3.7.0",
+        "3.5.0,3.5.33,,",
+        "3.5.0,3.4.45,,3.4.0",
+        "3.5.0,3.3.27,,",
+        "3.4.0,3.3.27,,",
+        "3.6.0,3.5.33,,",
+        "3.6.0,3.6.14,3.5.0,3.5.0",
+        "3.6.0,3.5.33,3.5.0,",
+        "3.5.0,3.6.14,3.5.0,",
+        "3.5.0,3.5.33,3.4.0,"
+    })
+    void theLeaderChangesTheClusterVersionAsEtcdsDoes(
+            String current, String lowest, String downgrade, String expected) {
+        var next = VersionPolicy.next(
+                Objects.requireNonNull(Version.parse(current)),
+                Objects.requireNonNull(Version.parse(lowest)).withoutPatch(),
+                downgrade == null ? null : Version.parse(downgrade));
+        assertThat(next == null ? null : next.text()).isEqualTo(expected);
     }
 
     @Test

@@ -88,12 +88,12 @@ final class BackendMembership {
         if (stored.isRemoved(id)) {
             throw disagree(id, "is both a member and a removed member in the backend");
         }
-        if (member.learner() && snapshot.voters().contains(id)) {
+        boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
+        if (member.learner() && mayVote) {
             LOG.warning("member " + MemberId.text(id)
                     + " is a voter, but the backend marks it as a learner; repairing the backend");
             return member.asVoter();
         }
-        boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
         boolean mayLearn = snapshot.learners().contains(id) || addedLearners.contains(id);
         if (!mayVote && !mayLearn) {
             throw disagree(id, "is in the backend but not in the raft configuration");

@@ -296,6 +296,9 @@ public final class InMemoryCluster implements AutoCloseable {
     /// What every member says that it is; nothing, as one of etcd.
     public String program = "";
 
+    /// Whether members report their own versions instead of the ones above.
+    boolean reportsTruly;
+
     private final PeerClient peerClient = new Questions();
 
     /// Who answers questions.
@@ -498,6 +501,11 @@ public final class InMemoryCluster implements AutoCloseable {
             var one = byId(member.id());
             if (one == null) {
                 return silence ? new CompletableFuture<>() : nobody();
+            }
+            if (reportsTruly) {
+                var version = one.engine().membership().version();
+                return CompletableFuture.completedFuture(new Versions(
+                        one.engine().release().text(), version == null ? "not_decided" : version.text(), program));
             }
             return CompletableFuture.completedFuture(new Versions(release, clusterVersion, program));
         }
