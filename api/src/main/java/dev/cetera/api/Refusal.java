@@ -116,7 +116,10 @@ public enum Refusal {
     NO_INFLIGHT_DOWNGRADE(Code.FAILED_PRECONDITION, "etcdserver: no inflight downgrade job"),
     /// Cetera's own: etcd 3.5 accepts the request, and its members then cannot restart.
     DOWNGRADE_NEEDS_NEWER_CLUSTER(
-            Code.FAILED_PRECONDITION, "etcdserver: the Downgrade call needs cluster version 3.6 or higher");
+            Code.FAILED_PRECONDITION, "etcdserver: the Downgrade call needs cluster version 3.6 or higher"),
+
+    /// A learner does not serve the call. From etcd 3.6 on it is sent as `FAILED_PRECONDITION`.
+    NOT_SUPPORTED_FOR_LEARNER(Code.UNAVAILABLE, "etcdserver: rpc not supported for learner");
 
     private final Code code;
     private final String text;

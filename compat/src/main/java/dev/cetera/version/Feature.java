@@ -60,6 +60,10 @@ public enum Feature {
     /// Permissions are checked at apply time for a transaction's top-level ranges. Before, only the proposer does so.
     TXN_RANGE_PERMISSIONS(since("3.7.0")),
 
+    /// A member update takes the learner mark from its context, so one without the mark clears it. Later releases keep
+    /// the mark. Members that disagreed about it would disagree about the next promotion.
+    UPDATE_REPLACES_LEARNER_MARK(since("3.4.0").and(before("3.5.0"))),
+
     /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
     /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
     MEMBER_BUCKET_REPAIR(since("3.4.0")),
@@ -113,6 +117,12 @@ public enum Feature {
     /// A member catches up with the cluster before it publishes its attributes, so that it knows which form of entry
     /// all members can read.
     CATCH_UP_BEFORE_PUBLISHING(since("3.6.0")),
+
+    /// A learner rejects calls with the status code FailedPrecondition instead of Unavailable.
+    LEARNER_FAILED_PRECONDITION(since("3.6.0")),
+
+    /// Adding a member needs connections to a quorum of the enlarged cluster, not to all voters.
+    ADD_MEMBER_WITH_QUORUM(since("3.5.30", "3.6.11")),
 
     /// `/version` and Status report the storage version, and Status the quota and the downgrade.
     STORAGE_STATUS(since("3.6.0")),

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// What a step changes is sent by [#flush], once for all steps in between: a hundred proposals become one
 /// append per peer.
 final class Leader implements RoleState {
+    /// etcd's threshold for promoting a learner.
+    private static final double CAUGHT_UP_SHARE = 0.9;
+
     private final RaftConfig config;
     private final long term;
     private final Log log;
@@ -82,6 +85,10 @@ final class Leader implements RoleState {
         }
         var progress = peer(id);
         return progress == null ? 0 : progress.match;
+    }
+
+    boolean isCaughtUp(long id) {
+        return match(id) >= CAUGHT_UP_SHARE * Math.max(1, match(config.id()));
     }
 
     /// How far every member has the log, learners and this one included.

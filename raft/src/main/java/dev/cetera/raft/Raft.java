@@ -353,6 +353,11 @@ public final class Raft {
         }
     }
 
+    /// Whether this member leads and `member` is known to have at least 90% of its log, counted by index.
+    public boolean isCaughtUp(long member) {
+        return state instanceof Leader leader && leader.isCaughtUp(member);
+    }
+
     // ---- proposals and reads ----
 
     /// Proposes a request to the state machine.

@@ -354,6 +354,7 @@ public final class Cetera implements AutoCloseable {
         metrics.server.release(release);
         metrics.server.identify(node.memberId());
         metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
+        metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);
         metrics.server.clusterVersion(() -> series(node.clusterVersion()));
         metrics.mvcc.currentRevision.follow(node::revision);

@@ -149,6 +149,16 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     }
 
     @Override
+    public void learnerPromoted() {
+        metrics.learners.promotions.increment();
+    }
+
+    @Override
+    public void learnerPromotionFailed(String reason) {
+        metrics.learners.promotionFailed(reason);
+    }
+
+    @Override
     public void heartbeatLate() {
         metrics.server.heartbeatSendFailures.increment();
     }

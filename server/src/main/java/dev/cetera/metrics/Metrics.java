@@ -13,6 +13,7 @@ public final class Metrics {
     public final Disk disk = new Disk(registry);
     public final Mvcc mvcc = new Mvcc(registry);
     public final PeerMetrics peers = new PeerMetrics(registry);
+    public final LearnerMetrics learners = new LearnerMetrics(registry);
     public final GrpcMetrics grpc;
 
     /// How the RPCs are measured.

@@ -115,6 +115,17 @@ public interface Node extends PeerRequestHandler {
     /// Returns whether this member is the leader.
     boolean isLeader();
 
+    /// Returns whether this member is a learner, as of the last applied entry.
+    default boolean isLearner() {
+        long self = memberId();
+        for (var member : members()) {
+            if (member.id() == self) {
+                return member.learner();
+            }
+        }
+        return false;
+    }
+
     /// Returns the cluster version, such as `3.3.0`, or `not_decided` until the cluster has agreed on one.
     String clusterVersion();
 
@@ -187,8 +198,10 @@ public interface Node extends PeerRequestHandler {
     /// Replaces a member's peer URLs.
     void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback);
 
-    /// Promotes a learner to a voting member.
-    void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback);
+    /// Promotes a learner to a voting member. A follower forwards the request to the leader.
+    ///
+    /// @param token the caller's token, by which the leader authorizes a forwarded request; null if it has none
+    void memberPromote(MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback);
 
     /// Transfers leadership and completes once the target is the leader. Fails if this member is not the leader.
     void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback);

@@ -5,6 +5,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The server side of [dev.cetera.node.spi.PeerClient]: handles requests from other members. Every request is served
 /// locally and never forwarded to a third member.
@@ -29,6 +30,12 @@ public interface PeerRequestHandler {
     /// Returns this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
     /// does not exist.
     LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request);
+
+    /// Promotes a learner if this member is the leader.
+    ///
+    /// @param token the client's token, which must be root's while authentication is enabled; null if it has none
+    /// @param callback receives the members after the promotion; fails with `NOT_LEADER` on a follower
+    void promoteAsLeader(long learner, @Nullable String token, Callback<List<Member>> callback);
 
     /// Hashes the keys up to a revision, or the current revision if it is 0. Fails with `COMPACTED` or
     /// `FUTURE_REVISION` if the revision is unavailable.

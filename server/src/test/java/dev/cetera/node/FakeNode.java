@@ -454,7 +454,17 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
+    public void promoteAsLeader(
+            long learner, @Nullable String token, Callback<List<dev.cetera.cluster.Member>> callback) {
+        memberPromote(
+                MemberPromoteRequest.newBuilder().setID(learner).build(),
+                token,
+                Callback.onTheWayTo(callback, _ -> callback.done(members())));
+    }
+
+    @Override
+    public void memberPromote(
+            MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback) {
         seen.add(request);
         var why = promotion;
         if (why != null) {

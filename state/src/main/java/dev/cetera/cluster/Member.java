@@ -62,6 +62,10 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
     }
 
     public Member asVoter() {
-        return new Member(id, peerUrls, name, clientUrls, false);
+        return withLearner(false);
+    }
+
+    Member withLearner(boolean isLearner) {
+        return new Member(id, peerUrls, name, clientUrls, isLearner);
     }
 }

@@ -155,8 +155,11 @@ public final class Members {
             }
             case REMOVE_NODE -> remove(change.nodeId());
             case UPDATE_NODE -> {
-                var updated = existing(change.nodeId())
-                        .withPeerUrls(context(change).member().peerUrls());
+                var described = context(change).member();
+                var updated = existing(change.nodeId()).withPeerUrls(described.peerUrls());
+                if (Feature.UPDATE_REPLACES_LEARNER_MARK.in(now.version())) {
+                    updated = updated.withLearner(described.learner());
+                }
                 tree.updateRaftAttributes(updated);
                 put(updated);
                 yield new MembershipChange.Updated(updated, List.of(MemberRows.member(updated)));
@@ -380,6 +383,20 @@ public final class Members {
     public static ConfChange update(long requestId, long memberId, List<String> peerUrls) {
         var context = Member.of(memberId, peerUrls, "").json().getBytes(StandardCharsets.UTF_8);
         return new ConfChange(requestId, ConfChange.Type.UPDATE_NODE, memberId, context);
+    }
+
+    /// As above, for a learner. The context carries the mark, because older etcd releases would otherwise clear it.
+    public static ConfChange updateLearner(long requestId, long memberId, List<String> peerUrls) {
+        var context = new Member(memberId, peerUrls, "", List.of(), true).json().getBytes(StandardCharsets.UTF_8);
+        return new ConfChange(requestId, ConfChange.Type.UPDATE_NODE, memberId, context);
+    }
+
+    /// The conf change that makes a learner a voter.
+    ///
+    /// @param requestId under which the proposer waits
+    public static ConfChange promote(long requestId, long memberId) {
+        var context = "{\"id\":" + Long.toUnsignedString(memberId) + ",\"peerURLs\":null,\"isPromote\":true}";
+        return new ConfChange(requestId, ConfChange.Type.ADD_NODE, memberId, context.getBytes(StandardCharsets.UTF_8));
     }
 
     /// The conf change that removes a member for ever.

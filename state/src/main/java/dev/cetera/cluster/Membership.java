@@ -62,6 +62,11 @@ public record Membership(
         return null;
     }
 
+    public boolean isLearner(long id) {
+        var member = member(id);
+        return member != null && member.learner();
+    }
+
     public boolean isRemoved(long id) {
         return removed.contains(id);
     }

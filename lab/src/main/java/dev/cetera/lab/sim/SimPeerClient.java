@@ -9,6 +9,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.node.Callback;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +125,23 @@ final class SimPeerClient implements PeerClient {
                                 answer,
                                 _ -> answer.complete(
                                         asked.engine().leaseRouter().timeToLiveHere(request)))));
+    }
+
+    @Override
+    public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
+        return ask(
+                leader.peerUrls().getFirst(),
+                (asked, answer) -> asked.desk().promoteAsLeader(learner, token, new Callback<>() {
+                    @Override
+                    public void done(List<Member> members) {
+                        answer.complete(members);
+                    }
+
+                    @Override
+                    public void refused(Refusal why) {
+                        answer.completeExceptionally(new PeerException(why.text(), why));
+                    }
+                }));
     }
 
     @Override

@@ -286,6 +286,8 @@ public final class Bootstrap {
         }
         recovered = switch (config.clustering().restart()) {
             case AS_MEMBER -> {
+                LearnerLimit.check(
+                        config, members.now().members(), members.now().version());
                 LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                         + " at commit index " + recovered.hardState().commit());
                 yield recovered;

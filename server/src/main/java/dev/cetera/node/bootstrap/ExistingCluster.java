@@ -48,6 +48,7 @@ final class ExistingCluster {
         if (version == null) {
             throw new StartException("incompatible with current running cluster");
         }
+        LearnerLimit.check(config, view.members(), version);
         return new InitialState(
                 own.id(),
                 view.clusterId(),

@@ -24,7 +24,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// Turns a member that has lost its quorum into a single-member cluster. It keeps the entries known to be committed,
-/// discards the rest, and appends entries, treated as committed, that remove all other members. Immutable.
+/// discards the rest, and appends entries, treated as committed, that remove all other members. A learner
+/// promotes itself. Immutable.
 final class ForceNewCluster {
     /// etcd's choice for a member that finds itself outside of its cluster.
     private static final String DEFAULT_PEER_URL = "http://localhost:2380";
@@ -64,7 +65,7 @@ final class ForceNewCluster {
         long committed = kept.isEmpty() ? known : Math.max(known, kept.getLast().index());
         var last = lastState(before);
         var appended = new ArrayList<Entry>();
-        for (byte[] change : changes(memberId, members(conf))) {
+        for (byte[] change : changes(memberId, conf)) {
             appended.add(new Entry(last.term(), committed + appended.size() + 1, EntryType.CONF_CHANGE, change));
         }
         var all = new ArrayList<>(kept);
@@ -141,8 +142,13 @@ final class ForceNewCluster {
         return ids;
     }
 
-    private static List<byte[]> changes(long memberId, SortedSet<Long> members) {
+    private static List<byte[]> changes(long memberId, ConfState conf) {
+        var members = members(conf);
         var changes = new ArrayList<byte[]>();
+        if (conf.learners().contains(memberId)) {
+            // First, so that the configuration always has a voter.
+            changes.add(RaftCodec.encode(Members.promote(0, memberId)));
+        }
         for (long id : members) {
             if (id != memberId) {
                 changes.add(RaftCodec.encode(Members.remove(0, id)));

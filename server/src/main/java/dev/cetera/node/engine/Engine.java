@@ -18,6 +18,7 @@ import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
 import dev.cetera.node.bootstrap.Bootstrap;
+import dev.cetera.node.lease.LeaderForwarder;
 import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.raft.DiskStallStepDown;
 import dev.cetera.node.raft.InboundMessageFilter;
@@ -441,6 +442,10 @@ public final class Engine implements RaftReceiver {
 
     public LeaseRouter leaseRouter() {
         return backgroundTasks.leaseKeeper();
+    }
+
+    public LeaderForwarder leaderForwarder() {
+        return backgroundTasks.leaderForwarder();
     }
 
     /// Hands leadership over to another voter.

@@ -87,6 +87,11 @@ final class RaftEffects implements RaftLoop.Effects {
     }
 
     @Override
+    public void declined(long requestId, Refusal why) {
+        proposer.refuse(requestId, why);
+    }
+
+    @Override
     public void submitted(long requestId, long term) {
         proposer.submitted(requestId, term);
     }

@@ -38,7 +38,7 @@ public final class LeaderForwarder {
     /// @param there sends the request to another member
     /// @param here takes over the request if this member can serve it
     /// @param deadlineNanos the deadline in [dev.cetera.loop.TimeSource#nanos] time
-    record Request<T>(
+    public record Request<T>(
             Function<Member, CompletableFuture<T>> there, Runnable here, Callback<T> answer, long deadlineNanos) {}
 
     private static final class PendingRequest<T> {
@@ -61,7 +61,7 @@ public final class LeaderForwarder {
         this.members = members;
     }
 
-    <T> void ask(Request<T> request) {
+    public <T> void ask(Request<T> request) {
         var pendingRequest = new PendingRequest<>(request);
         Refusal refusal;
         synchronized (this) {

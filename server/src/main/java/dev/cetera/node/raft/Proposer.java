@@ -10,6 +10,7 @@ import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.apply.Quota;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.AuthInfo;
+import dev.cetera.cluster.Members;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
@@ -17,6 +18,7 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.wal.Wal;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -158,6 +160,21 @@ public final class Proposer {
     ///
     /// @param change by its request id
     public void reconfigure(LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
+        reconfigure(change, RaftLoop.Input.ProposeConfChange::new, callback);
+    }
+
+    /// Proposes the promotion of a learner.
+    ///
+    /// @param callback fails with `NOT_LEADER` unless this member leads, and with `LEARNER_NOT_READY` if the
+    ///     learner lags behind
+    public void promote(long learner, Callback<ConfChangeResult> callback) {
+        reconfigure(id -> Members.promote(id, learner), RaftLoop.Input.ProposePromotion::new, callback);
+    }
+
+    private void reconfigure(
+            LongFunction<ConfChange> change,
+            BiFunction<ConfChange, Long, RaftLoop.Input> withDeadline,
+            Callback<ConfChangeResult> callback) {
         long id = ids.next();
         var proposed = change.apply(id);
         var waiter = waiting(callback, proposed.context().length);
@@ -166,7 +183,7 @@ public final class Proposer {
             callback.refused(refusal);
             return;
         }
-        raft.accept(new RaftLoop.Input.ProposeConfChange(proposed, waiter.deadlineNanos()));
+        raft.accept(withDeadline.apply(proposed, waiter.deadlineNanos()));
     }
 
     /// It will never be applied on account of this member.

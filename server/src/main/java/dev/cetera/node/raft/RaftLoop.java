@@ -59,6 +59,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         record ProposeConfChange(ConfChange change, long deadlineNanos) implements Input {}
 
+        /// A promotion, to be proposed only if this member leads and the learner has caught up with its log.
+        record ProposePromotion(ConfChange change, long deadlineNanos) implements Input {}
+
         /// Requests a leadership transfer to `target`.
         record Transfer(long target) implements Input {}
 
@@ -101,6 +104,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         /// A proposal will never be applied on account of this member.
         void refused(long requestId, Refusal why);
+
+        /// The precondition of a proposal does not hold. It does not count as a failed proposal.
+        void declined(long requestId, Refusal why);
 
         /// A proposal was appended, or forwarded to the leader, in `term`.
         void submitted(long requestId, long term);
@@ -256,6 +262,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             }
             case Input.Propose proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.ProposeConfChange proposal -> propose(proposal, proposal.deadlineNanos());
+            case Input.ProposePromotion proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.Transfer(long target) -> raft.transferLeader(target);
             case Input.StepDown() -> raft.stepAside();
             case Input.Durable(var receipt) -> durable(receipt);
@@ -344,6 +351,15 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             }
             case Input.ProposeConfChange(var change, long _) ->
                 conclude(change.id(), raft.proposeConfChange(change, RaftCodec.encode(change)));
+            case Input.ProposePromotion(var change, long deadlineNanos) -> {
+                if (raft.status().role() != Role.LEADER) {
+                    effects.declined(change.id(), Refusal.NOT_LEADER);
+                } else if (!raft.isCaughtUp(change.nodeId())) {
+                    effects.declined(change.id(), Refusal.LEARNER_NOT_READY);
+                } else {
+                    pass(new Input.ProposeConfChange(change, deadlineNanos));
+                }
+            }
             case Input.Received received -> take(received);
             default -> throw new IllegalStateException("no proposal: " + proposal);
         }

@@ -69,6 +69,7 @@ public final class LocalNode implements Node {
     private record Handlers(
             RaftRequests proposals,
             MemberRequests changes,
+            LearnerPromotions promotions,
             DowngradeRequests downgrades,
             KeyRequests keys,
             LeaseRequests leases,
@@ -104,6 +105,7 @@ public final class LocalNode implements Node {
         this.handlers = new Handlers(
                 requests,
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
+                new LearnerPromotions(engine, requests),
                 new DowngradeRequests(engine, requests),
                 new KeyRequests(
                         engine.machine(),
@@ -327,6 +329,20 @@ public final class LocalNode implements Node {
         return engine.leaseRouter().timeToLiveHere(request);
     }
 
+    @Override
+    public void promoteAsLeader(
+            long learner, @Nullable String token, Callback<List<dev.cetera.cluster.Member>> callback) {
+        Callback<Caller> identified = Callback.onTheWayTo(
+                callback,
+                caller -> handlers.promotions()
+                        .promoteAsLeader(new Authorizer(engine.machine(), caller), learner, callback));
+        if (token != null && asksWho()) {
+            identify(token, identified);
+        } else {
+            identified.done(new Caller.Anonymous());
+        }
+    }
+
     // ---- cluster and maintenance ----
 
     @Override
@@ -382,8 +398,15 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void memberPromote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
-        ifRoot(callback, () -> handlers.changes().promote(request, callback));
+    public void memberPromote(
+            MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback) {
+        Callback<List<dev.cetera.cluster.Member>> promoted = Callback.onTheWayTo(
+                callback,
+                members -> callback.done(MemberPromoteResponse.newBuilder()
+                        .addAllMembers(
+                                members.stream().map(MemberRequests::message).toList())
+                        .build()));
+        ifRoot(callback, () -> handlers.promotions().promote(authorizer, request.getID(), token, promoted));
     }
 
     @Override

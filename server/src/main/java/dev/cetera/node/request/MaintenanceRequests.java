@@ -70,6 +70,7 @@ final class MaintenanceRequests {
                 .setDbSize(backend.size())
                 .setDbSizeInUse(backend.sizeInUse())
                 .setLeader(status.leader())
+                .setIsLearner(engine.membership().isLearner(engine.memberId()))
                 .setRaftIndex(engine.appliedIndex())
                 .setRaftAppliedIndex(engine.appliedIndex())
                 .setRaftTerm(status.term());

@@ -4,8 +4,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberAddResponse;
-import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
-import dev.cetera.api.etcdserverpb.MemberPromoteResponse;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveResponse;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
@@ -56,7 +54,7 @@ final class MemberRequests {
         return now.members().stream().map(MemberRequests::message).toList();
     }
 
-    private static Member message(dev.cetera.cluster.Member member) {
+    static Member message(dev.cetera.cluster.Member member) {
         return Member.newBuilder()
                 .setID(member.id())
                 .setName(member.name())
@@ -78,7 +76,7 @@ final class MemberRequests {
         var added = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
         var why = request.getIsLearner() ? capabilities().refusesLearners() : null;
         if (why == null) {
-            why = whenStrict(() -> judge().add(added));
+            why = whenStrict(() -> judge().add(added, engine.release()));
         }
         propose(
                 authorizer,
@@ -117,18 +115,13 @@ final class MemberRequests {
         propose(
                 authorizer,
                 urls.isEmpty() ? why : null,
-                requestId -> Members.update(requestId, request.getID(), urls),
+                requestId -> engine.membership().isLearner(request.getID())
+                        ? Members.updateLearner(requestId, request.getID(), urls)
+                        : Members.update(requestId, request.getID(), urls),
                 callback,
                 now -> callback.done(MemberUpdateResponse.newBuilder()
                         .addAllMembers(list(now))
                         .build()));
-    }
-
-    /// Learners are made voters where the cluster's version has learners. A release that refuses to be a
-    /// member of such a cluster has none to promote.
-    void promote(MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
-        var why = capabilities().refusesLearners();
-        callback.refused(why == null ? Refusal.MEMBER_NOT_LEARNER : why);
     }
 
     private Capabilities capabilities() {
@@ -154,12 +147,17 @@ final class MemberRequests {
             callback.refused(beforehand);
             return;
         }
-        requests.reconfigure(authorizer, change, Callback.onTheWayTo(callback, outcome -> {
+        requests.reconfigure(authorizer, change, applied(callback, then));
+    }
+
+    /// Passes the membership after a change to `then`, and any failure to `callback`.
+    static Callback<ConfChangeResult> applied(Callback<?> callback, Consumer<Membership> then) {
+        return Callback.onTheWayTo(callback, outcome -> {
             switch (outcome) {
                 case ConfChangeResult.Done(var now) -> then.accept(now);
                 case ConfChangeResult.Refused(var why) -> callback.refused(refusal(why));
             }
-        }));
+        });
     }
 
     private static Refusal refusal(MembershipRefusal why) {

@@ -5,6 +5,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongFunction;
@@ -27,14 +29,19 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
     private static final Log CLUSTER_LOG = Log.of("etcdserver/membership");
 
     /// Why `added` must not be added now; null if it may.
+    ///
+    /// @param release the release that this member presents
     @Nullable
-    Refusal add(Member added) {
+    Refusal add(Member added, Version release) {
         if (!added.learner() && !mayGrow()) {
             LOG.warning("not enough started members, rejecting member add " + described(added));
             return Refusal.TOO_FEW_STARTED;
         }
         var voters = voters();
-        if (connected(voters) != voters.size()) {
+        int needed = Feature.ADD_MEMBER_WITH_QUORUM.in(release)
+                ? Math.min(voters.size(), (voters.size() + 1) / 2 + 1)
+                : voters.size();
+        if (connected(voters) < needed) {
             LOG.warning("not healthy for reconfigure, rejecting member add " + described(added));
             return Refusal.UNHEALTHY;
         }
@@ -47,6 +54,21 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         int size = voters.size() + 1;
         boolean restoring = started == 1 && size == 2;
         return restoring || quorumStarted("add", started, size);
+    }
+
+    /// Why a learner must not be promoted now; null if it may. Unlike etcd, this rejects a learner that is down: it
+    /// may still have most of the log, and the new quorum may depend on its vote.
+    @Nullable
+    Refusal promote(long learner) {
+        if (activeSince.apply(learner).isEmpty()) {
+            return Refusal.LEARNER_NOT_READY;
+        }
+        var voters = voters();
+        if (!quorumStarted("promote", started(voters) + 1, voters.size() + 1)) {
+            LOG.warning("not enough started members, rejecting promote member " + MemberId.text(learner));
+            return Refusal.TOO_FEW_STARTED;
+        }
+        return null;
     }
 
     /// Why a member must not be removed now; null if it may.

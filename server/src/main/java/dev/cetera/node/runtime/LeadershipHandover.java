@@ -46,7 +46,10 @@ public final class LeadershipHandover {
     public void run() throws InterruptedException {
         if (engine.status().role() != Role.LEADER) {
             skipped("stopping non-leader member");
-        } else if (engine.membership().members().size() <= 1) {
+        } else if (engine.membership().members().stream()
+                        .filter(member -> !member.learner())
+                        .count()
+                <= 1) {
             skipped("single member cluster");
         } else {
             var successor = longestConnected();

@@ -48,6 +48,12 @@ public interface NodeMetrics {
 
     default void proposalFailed() {}
 
+    /// This member promoted a learner as the leader.
+    default void learnerPromoted() {}
+
+    /// A promotion failed while this member was the leader.
+    default void learnerPromotionFailed(String reason) {}
+
     default void leaseExpired() {}
 
     /// The leader sent a heartbeat late.

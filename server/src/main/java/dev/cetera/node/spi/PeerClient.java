@@ -1,5 +1,6 @@
 package dev.cetera.node.spi;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
@@ -8,12 +9,23 @@ import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Sends peer requests other than raft messages. Each request tries the member's peer URLs in order until one responds,
 /// and fails with a [PeerException] if none does.
 ///
 /// Thread-safe. No method blocks, and every future completes within a bounded time, on any thread.
 public interface PeerClient {
+    /// The errors with which a leader rejects a forwarded promotion.
+    List<Refusal> PROMOTION_REFUSALS = List.of(
+            Refusal.MEMBER_NOT_FOUND,
+            Refusal.MEMBER_NOT_LEARNER,
+            Refusal.LEARNER_NOT_READY,
+            Refusal.TOO_FEW_STARTED,
+            Refusal.USER_EMPTY,
+            Refusal.INVALID_TOKEN,
+            Refusal.PERMISSION_DENIED);
+
     /// What a member says of itself.
     ///
     /// @param server  its release, such as `3.3.27`
@@ -59,6 +71,12 @@ public interface PeerClient {
     /// Fetches a lease's remaining TTL from the leader. The TTL is -1 if the lease does not exist.
     CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request);
 
+    /// Requests the promotion of a learner from the leader. The result is the members after the promotion. A failure
+    /// with one of [#PROMOTION_REFUSALS] is the leader's decision; after any other the request may be repeated.
+    ///
+    /// @param token the client's token, or null
+    CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token);
+
     /// Fetches the hash of a member's keys, with that member's current revision in the header. The member may
     /// refuse with `COMPACTED` or `FUTURE_REVISION`.
     ///
@@ -88,6 +106,11 @@ public interface PeerClient {
 
         @Override
         public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request) {
+            return nobody();
+        }
+
+        @Override
+        public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
             return nobody();
         }
 

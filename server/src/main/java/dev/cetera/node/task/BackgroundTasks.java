@@ -81,6 +81,10 @@ public final class BackgroundTasks {
         return leaseRenewer;
     }
 
+    public LeaderForwarder leaderForwarder() {
+        return questions;
+    }
+
     public NoLeaderNotifier leaderLoss() {
         return noLeaderNotifier;
     }

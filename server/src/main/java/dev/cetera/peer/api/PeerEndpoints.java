@@ -13,8 +13,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
-import dev.cetera.api.etcdserverpb.MemberPromoteResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.leasepb.LeaseInternalRequest;
 import dev.cetera.api.leasepb.LeaseInternalResponse;
@@ -97,10 +95,10 @@ public final class PeerEndpoints {
             named.accept(Response.error(404, "member " + text + " not found in cluster"));
             return;
         }
-        node.memberPromote(MemberPromoteRequest.newBuilder().setID(id).build(), new Callback<>() {
+        node.promoteAsLeader(id, request.headers().get("Authorization"), new Callback<>() {
             @Override
-            public void done(MemberPromoteResponse response) {
-                named.accept(list(node.members()));
+            public void done(List<Member> members) {
+                named.accept(list(members));
             }
 
             @Override
@@ -111,7 +109,8 @@ public final class PeerEndpoints {
                             case MEMBER_NOT_FOUND -> Response.error(404, "membership: ID not found");
                             case MEMBER_NOT_LEARNER ->
                                 Response.error(412, "membership: can only promote a learner member");
-                            case LEARNER_NOT_READY -> Response.error(412, why.text());
+                            case LEARNER_NOT_READY, TOO_FEW_STARTED -> Response.error(412, why.text());
+                            case USER_EMPTY, INVALID_TOKEN, PERMISSION_DENIED -> Response.error(403, why.text());
                             default -> Response.of(500, Response.JSON, "{\"message\":\"Internal Server Error\"}");
                         });
             }

@@ -5,6 +5,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -198,6 +199,51 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         if (answered.status() != 200) {
             throw failure("lease: unknown error(" + shown(answered) + ")");
         }
+    }
+
+    @Override
+    public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
+        var path = "/members/promote/" + Long.toUnsignedString(learner);
+        // While authentication is off, nothing has checked that the token can be a header value.
+        var header = token != null && token.chars().allMatch(c -> c > ' ' && c < 0x7f) ? token : null;
+        return inOrder(
+                leader,
+                url -> http.ask(new PeerHttpClient.Call(
+                                HttpMethod.POST,
+                                url,
+                                path,
+                                "",
+                                ByteString.EMPTY,
+                                0,
+                                SMALL_ANSWER,
+                                requestNanos,
+                                header))
+                        .thenApply(HttpPeerClient::promoted));
+    }
+
+    private static List<Member> promoted(PeerHttpClient.Response response) {
+        if (response.status() == 200) {
+            try {
+                return Member.listFromJson(response.text());
+            } catch (IOException malformed) {
+                throw failure("member promote: " + malformed.getMessage());
+            }
+        }
+        var why = promotionRefusal(response.text().strip());
+        throw new CompletionException(new PeerException(
+                why == null ? "member promote: unknown error(" + shown(response) + ")" : why.text(), why));
+    }
+
+    private static @Nullable Refusal promotionRefusal(String body) {
+        return switch (body) {
+            case "membership: ID not found" -> Refusal.MEMBER_NOT_FOUND;
+            case "membership: can only promote a learner member" -> Refusal.MEMBER_NOT_LEARNER;
+            default ->
+                PROMOTION_REFUSALS.stream()
+                        .filter(why -> why.text().equals(body))
+                        .findFirst()
+                        .orElse(null);
+        };
     }
 
     // ---- any member's ----

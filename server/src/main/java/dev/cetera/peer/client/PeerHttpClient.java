@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
 /// name lookup to the last byte of the response. The client never offers another protocol.
@@ -47,6 +48,7 @@ public final class PeerHttpClient implements AutoCloseable {
     /// @param clusterId   sent as a header unless 0
     /// @param maxResponse the limit of the response body in bytes; a longer body fails the call
     /// @param nanos       the timeout of the whole call
+    /// @param token       a client's auth token, sent as the `Authorization` header unless null
     record Call(
             HttpMethod method,
             String url,
@@ -55,7 +57,21 @@ public final class PeerHttpClient implements AutoCloseable {
             ByteString body,
             long clusterId,
             int maxResponse,
-            long nanos) {
+            long nanos,
+            @Nullable String token) {
+        /// A call without a token.
+        Call(
+                HttpMethod method,
+                String url,
+                String path,
+                String contentType,
+                ByteString body,
+                long clusterId,
+                int maxResponse,
+                long nanos) {
+            this(method, url, path, contentType, body, clusterId, maxResponse, nanos, null);
+        }
+
         /// Names the request as Go does: `Get http://host:port/path: why`.
         private PeerException failure(String why) {
             var name = method.name();
@@ -69,6 +85,9 @@ public final class PeerHttpClient implements AutoCloseable {
             var headers = request.headers().set("Host", to.address()).set("User-Agent", "Cetera");
             if (!contentType.isEmpty()) {
                 headers.set("Content-Type", contentType);
+            }
+            if (token != null) {
+                headers.set("Authorization", token);
             }
             if (clusterId != 0) {
                 headers.set("X-Etcd-Cluster-Id", Long.toHexString(clusterId));

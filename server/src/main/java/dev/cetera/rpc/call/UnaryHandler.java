@@ -11,6 +11,7 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.DirectConnection;
 import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.schema.KeyValue;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -66,6 +67,15 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                     node.as(CallerContext.of(call)),
                     parsed,
                     LoggingCallback.of(call, parsed, node.slowCallNanos(), this));
+        }
+
+        @Override
+        public void refused(Refusal why) {
+            if (why == Refusal.NOT_SUPPORTED_FOR_LEARNER && !call.isCancelled()) {
+                call.close(LearnerInterceptor.status(node), new Metadata());
+            } else {
+                super.refused(why);
+            }
         }
 
         /// What gRPC takes for an answer. Its size is found out once, and needed to write it in any case.

@@ -23,10 +23,7 @@ public record CallCredential(
     private static final Log LOG = Log.of("auth");
 
     static CallCredential of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificates) {
-        var token = first(headers, MetadataKeys.TOKEN);
-        if (token == null) {
-            token = first(headers, MetadataKeys.AUTHORIZATION);
-        }
+        var token = tokenOf(headers);
         if (token != null) {
             return new CallCredential(token, null);
         }
@@ -40,6 +37,12 @@ public record CallCredential(
             name = null;
         }
         return name == null ? NOTHING : new CallCredential(null, name);
+    }
+
+    /// Returns the token in a call's metadata, or null.
+    public static @Nullable String tokenOf(Metadata headers) {
+        var token = first(headers, MetadataKeys.TOKEN);
+        return token == null ? first(headers, MetadataKeys.AUTHORIZATION) : token;
     }
 
     private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {

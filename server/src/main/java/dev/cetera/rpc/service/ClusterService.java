@@ -17,7 +17,13 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
+import dev.cetera.rpc.call.UnaryHandler;
+import dev.cetera.rpc.interceptor.CallCredential;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 
 /// Implements the Cluster service, which lists and changes members. As in etcd, its response headers have no revision.
 /// Thread-safe.
@@ -34,12 +40,12 @@ final class ClusterService {
 
     ServerServiceDefinition definition() {
         return new ServiceBuilder(ClusterGrpc.getServiceDescriptor(), limits.maxMessageBytes(), node)
-                .unary(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::add)
-                .unary(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.parser(), this::remove)
-                .unary(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.parser(), this::update)
-                .unary(ClusterGrpc.getMemberListMethod(), MemberListRequest.parser(), this::list)
-                .unary(ClusterGrpc.getMemberPromoteMethod(), MemberPromoteRequest.parser(), this::promote)
-                .build();
+                        .unary(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.parser(), this::add)
+                        .unary(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.parser(), this::remove)
+                        .unary(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.parser(), this::update)
+                        .unary(ClusterGrpc.getMemberListMethod(), MemberListRequest.parser(), this::list)
+                        .stream(ClusterGrpc.getMemberPromoteMethod(), this::startPromotion)
+                        .build();
     }
 
     private void add(Node node, MemberAddRequest request, Callback<MemberAddResponse> callback) {
@@ -72,9 +78,23 @@ final class ClusterService {
                                 .build()));
     }
 
-    private void promote(Node node, MemberPromoteRequest request, Callback<MemberPromoteResponse> callback) {
+    /// A unary call that keeps the caller's token, because a follower forwards it to the leader.
+    private ServerCall.Listener<InputStream> startPromotion(
+            ServerCall<InputStream, MemberPromoteResponse> call, Metadata metadata) {
+        var token = CallCredential.tokenOf(metadata);
+        return new UnaryHandler<MemberPromoteRequest, MemberPromoteResponse>(
+                        MemberPromoteRequest.parser(),
+                        limits.maxMessageBytes(),
+                        node,
+                        (asCaller, request, callback) -> promote(asCaller, request, token, callback))
+                .startCall(call, metadata);
+    }
+
+    private void promote(
+            Node node, MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback) {
         node.memberPromote(
                 request,
+                token,
                 new MappingCallback<>(
                         callback,
                         done -> done.toBuilder()

@@ -51,7 +51,9 @@ final class KvService {
 
     /// Answers with a reply that may still have to be read.
     void range(Node node, RangeRequest request, Callback<RangeEncoder> callback) {
-        var why = RequestValidator.range(request);
+        var why = !request.getSerializable() && node.isLearner()
+                ? Refusal.NOT_SUPPORTED_FOR_LEARNER
+                : RequestValidator.range(request);
         if (why != null) {
             callback.refused(why);
             return;

@@ -6,10 +6,12 @@ import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.interceptor.AuthInterceptor;
 import dev.cetera.rpc.interceptor.CertificateAuth;
+import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import dev.cetera.rpc.interceptor.RequestParsingGuard;
 import io.grpc.HandlerRegistry;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -109,7 +111,8 @@ public final class Services extends HandlerRegistry {
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
         ServiceDescriptor descriptor = service.getServiceDescriptor();
         metrics.grpc.register(descriptor);
-        return MetricsInterceptor.service(service, node, metrics.grpc, unaryInFlight);
+        var guarded = ServerInterceptors.intercept(service, new LearnerInterceptor(node));
+        return MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight);
     }
 
     /// These services and some more, of generated code. The more may wait for as long as their clients like, so

@@ -15,9 +15,12 @@ import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
+import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
@@ -27,6 +30,7 @@ import dev.cetera.node.spi.PeerException;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Role;
 import dev.cetera.token.SimpleTokenProvider;
+import dev.cetera.version.Releases;
 import dev.cetera.wal.WalOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -91,6 +95,18 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public Engine engine() {
             return Objects.requireNonNull(engine, "not running");
+        }
+
+        /// The member's operations, with blocking work on the test's thread.
+        public Node node() {
+            return new LocalNode(engine(), new BlockingExecutor(Runnable::run, fatal::add));
+        }
+
+        /// Sets flags for the next start, given as names and values in turn.
+        public void configure(String... flags) {
+            for (int i = 0; i < flags.length; i += 2) {
+                config = config.withSettings(config.settings().with(flags[i], flags[i + 1]));
+            }
         }
 
         public void start() throws IOException {
@@ -330,6 +346,22 @@ public final class InMemoryCluster implements AutoCloseable {
         return inMemoryCluster;
     }
 
+    /// A cluster of a release such as `3.6` that has a leader.
+    ///
+    /// @param flags names and values in turn
+    public static InMemoryCluster startedAt(String release, List<String> names, String... flags) throws Exception {
+        var cluster = new InMemoryCluster(names.toArray(String[]::new));
+        cluster.release = Objects.requireNonNull(Releases.named(release)).text();
+        cluster.clusterVersion = release + ".0";
+        for (var one : cluster.all.values()) {
+            one.configure("initial-cluster-release", release);
+            one.configure(flags);
+            one.start();
+        }
+        cluster.untilLed();
+        return cluster;
+    }
+
     public One one(String name) {
         return Objects.requireNonNull(all.get(name), name);
     }
@@ -543,6 +575,18 @@ public final class InMemoryCluster implements AutoCloseable {
                     : answered(
                             one,
                             callback -> callback.done(one.engine().leaseRouter().timeToLiveHere(request)));
+        }
+
+        @Override
+        public CompletableFuture<List<dev.cetera.cluster.Member>> promote(
+                dev.cetera.cluster.Member leader, long learner, @Nullable String token) {
+            var one = reachable(leader);
+            if (one == null) {
+                return nobody();
+            }
+            var promoted = new CompletableFuture<List<dev.cetera.cluster.Member>>();
+            one.node().promoteAsLeader(learner, token, Told.by(promoted::complete, promoted));
+            return promoted;
         }
 
         private @Nullable One reachable(dev.cetera.cluster.Member member) {

@@ -191,7 +191,7 @@ final class MemberRequestsTest {
             assertThat(added.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
             Kept<MemberPromoteResponse> promoted = ask(
                     cluster,
-                    (_, request, callback) -> changes.promote(request, callback),
+                    (_, request, callback) -> cluster.leader().node().memberPromote(request, null, callback),
                     MemberPromoteRequest.newBuilder().setID(1).build());
             assertThat(promoted.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
         }

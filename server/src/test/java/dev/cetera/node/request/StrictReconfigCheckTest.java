@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Membership;
+import dev.cetera.version.Releases;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -52,6 +53,7 @@ final class StrictReconfigCheckTest {
     private static @Nullable Refusal parse(String text) {
         return switch (text) {
             case "ok" -> null;
+            case "down" -> Refusal.LEARNER_NOT_READY;
             case "few" -> Refusal.TOO_FEW_STARTED;
             case "unhealthy" -> Refusal.UNHEALTHY;
             default -> throw new IllegalArgumentException(text);
@@ -76,7 +78,19 @@ final class StrictReconfigCheckTest {
         "-, few"
     })
     void aMemberIsAdded(String cluster, String expected) {
-        assertThat(of(cluster).add(ADDED)).isEqualTo(parse(expected));
+        assertThat(of(cluster).add(ADDED, Releases.DEFAULT)).isEqualTo(parse(expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"S, ok", "SS, ok", "Sd, unhealthy", "SSd, unhealthy", "SSSd, ok", "SSSSd, ok", "SSSdd, unhealthy"})
+    void laterReleasesAddWithAQuorumOfTheEnlargedCluster(String cluster, String expected) {
+        assertThat(of(cluster).add(ADDED, Releases.NEWEST)).isEqualTo(parse(expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SL, ok", "SdL, ok", "S-L, ok", "S--L, few", "Sl, down"})
+    void theLastMemberIsPromoted(String cluster, String expected) {
+        assertThat(of(cluster).promote(cluster.length())).isEqualTo(parse(expected));
     }
 
     @ParameterizedTest

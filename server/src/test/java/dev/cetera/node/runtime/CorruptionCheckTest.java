@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -264,6 +265,11 @@ class CorruptionCheckTest {
         @Override
         public CompletableFuture<ClusterView> members(String peerUrl) {
             return NONE.members(peerUrl);
+        }
+
+        @Override
+        public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
+            return NONE.promote(leader, learner, token);
         }
 
         @Override

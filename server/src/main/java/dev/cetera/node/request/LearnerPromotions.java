@@ -1,0 +1,153 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.auth.Authorization;
+import dev.cetera.cluster.Member;
+import dev.cetera.config.Clustering.Caution;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.lease.LeaderForwarder;
+import dev.cetera.node.raft.Capabilities;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.PeerException;
+import dev.cetera.raft.Role;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/// Promotes learners. Only the leader knows how much of the log a learner has, so other members forward the request.
+///
+/// Thread-safe: stateless; no method blocks.
+final class LearnerPromotions {
+    private final Engine engine;
+    private final RaftRequests requests;
+
+    LearnerPromotions(Engine engine, RaftRequests requests) {
+        this.engine = engine;
+        this.requests = requests;
+    }
+
+    /// Promotes a learner here or on the leader.
+    ///
+    /// @param token sent along with a forwarded request
+    /// @param callback receives the members after the promotion
+    void promote(Authorizer authorizer, long learner, @Nullable String token, Callback<List<Member>> callback) {
+        if (isSupported(callback)) {
+            route(
+                    authorizer,
+                    learner,
+                    token,
+                    engine.time().nanos() + engine.config().requestTimeoutNanos(),
+                    callback);
+        }
+    }
+
+    private void route(
+            Authorizer authorizer,
+            long learner,
+            @Nullable String token,
+            long deadlineNanos,
+            Callback<List<Member>> callback) {
+        Runnable here = () -> promoteAsLeader(authorizer, learner, new Callback<>() {
+            @Override
+            public void done(List<Member> members) {
+                callback.done(members);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                if (why == Refusal.NOT_LEADER) {
+                    route(authorizer, learner, token, deadlineNanos, callback);
+                } else {
+                    callback.refused(why);
+                }
+            }
+        });
+        Callback<Outcome<List<Member>>> forwarded = Callback.onTheWayTo(callback, outcome -> {
+            switch (outcome) {
+                case Outcome.Done<List<Member>>(var members) -> callback.done(members);
+                case Outcome.Refused<List<Member>>(var why) -> callback.refused(why);
+            }
+        });
+        engine.leaderForwarder()
+                .ask(new LeaderForwarder.Request<>(
+                        leader -> forward(leader, learner, token), here, forwarded, deadlineNanos));
+    }
+
+    /// Completes normally with the leader's decision, and exceptionally if the request should be repeated.
+    private CompletableFuture<Outcome<List<Member>>> forward(Member leader, long learner, @Nullable String token) {
+        return engine.peers().promote(leader, learner, token).handle((members, failure) -> {
+            if (failure == null) {
+                return new Outcome.Done<>(members);
+            }
+            var why = PeerException.of(failure).refusal();
+            if (why == null || !PeerClient.PROMOTION_REFUSALS.contains(why)) {
+                throw new CompletionException(PeerException.of(failure));
+            }
+            return new Outcome.Refused<>(why);
+        });
+    }
+
+    /// @param callback receives the members after the promotion; fails with `NOT_LEADER` on a follower
+    void promoteAsLeader(Authorizer authorizer, long learner, Callback<List<Member>> callback) {
+        if (!isSupported(callback)) {
+            return;
+        }
+        if (engine.status().role() != Role.LEADER) {
+            callback.refused(Refusal.NOT_LEADER);
+            return;
+        }
+        var counted = counting(callback);
+        requests.enterUpToDate(authorizer, Authorization::root, counted, _ -> {
+            var why = check(learner);
+            if (why == null) {
+                engine.proposer().promote(learner, MemberRequests.applied(counted, now -> counted.done(now.members())));
+            } else {
+                counted.refused(why);
+            }
+        });
+    }
+
+    private boolean isSupported(Callback<?> callback) {
+        var why = new Capabilities(engine.membership().version()).refusesLearners();
+        if (why != null) {
+            callback.refused(why);
+        }
+        return why == null;
+    }
+
+    private @Nullable Refusal check(long learner) {
+        var now = engine.membership();
+        if (!now.isLearner(learner)) {
+            return now.member(learner) == null ? Refusal.MEMBER_NOT_FOUND : Refusal.MEMBER_NOT_LEARNER;
+        }
+        return engine.config().clustering().caution() == Caution.STRICT
+                ? new StrictReconfigCheck(
+                                now,
+                                engine.memberId(),
+                                engine.link()::activeSince,
+                                engine.time().nanos())
+                        .promote(learner)
+                : null;
+    }
+
+    private <T> Callback<T> counting(Callback<T> callback) {
+        return new Callback<>() {
+            @Override
+            public void done(T value) {
+                engine.meters().learnerPromoted();
+                callback.done(value);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                if (why != Refusal.NOT_LEADER) {
+                    engine.meters().learnerPromotionFailed(why.text());
+                }
+                callback.refused(why);
+            }
+        };
+    }
+}
