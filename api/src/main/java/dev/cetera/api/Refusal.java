@@ -29,6 +29,10 @@ public enum Refusal {
     LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
 
     NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
+    /// Specific to Cetera: etcd grows until it runs out of memory. The request was not proposed.
+    NO_MEMORY(
+            Code.RESOURCE_EXHAUSTED,
+            "etcdserver: memory for keys, leases and users exceeded; delete some and compact, or raise -Xmx"),
     TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
 
     /// Specific to Cetera: etcd builds the response until it runs out of memory. The request's writes, if any, have

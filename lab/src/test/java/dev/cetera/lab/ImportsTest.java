@@ -20,13 +20,13 @@ class ImportsTest {
     private static final List<String> ORDER = List.of("""
             testkit api golang version raft
             disk bolt raftpb wal snap
-            schema mvcc watch lease auth entry v2 cluster apply
+            heap schema mvcc watch lease auth entry v2 cluster apply
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl
-            config logs metrics tls token loop
+            config logs metrics tls token loop memory
             node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
@@ -53,7 +53,7 @@ class ImportsTest {
             "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
-            "loop|tls|metrics", "(?!golang|version|config|logs).*");
+            "loop|memory|tls|metrics", "(?!golang|version|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

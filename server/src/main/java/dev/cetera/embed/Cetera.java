@@ -6,6 +6,7 @@ import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.config.Url;
+import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.http.ops.OpsRoutes;
@@ -14,6 +15,7 @@ import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.MemoryBudget;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
@@ -266,7 +268,8 @@ public final class Cetera implements AutoCloseable {
     private MuxListener bindClients(Listeners listeners, int maxMessageBytes, InProcessChannel local)
             throws IOException {
         var addresses = listeners.clients();
-        var gateway = new Gateway(local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis());
+        var gateway = new Gateway(
+                local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis(), eventLoops.clientMemory());
         var port = MuxListener.forClients(
                 eventLoops,
                 addresses,
@@ -291,6 +294,7 @@ public final class Cetera implements AutoCloseable {
         if (config.settings().bool("enable-grpc-gateway")) {
             handlers.add(gateway.newHandler());
         }
+        handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
         return handlers;
     }
 
@@ -350,9 +354,16 @@ public final class Cetera implements AutoCloseable {
         }
     }
 
+    private void follow(String name, MemoryBudget budget) {
+        metrics.memory.follow(name, budget.limitBytes(), budget::usedBytes, budget::refusals);
+    }
+
     private void follow(Node node) {
         metrics.server.release(release);
         metrics.server.identify(node.memberId());
+        follow("requests", eventLoops.clientMemory().requests());
+        follow("streams", eventLoops.clientMemory().streams());
+        follow("chunks", eventLoops.clientMemory().chunks());
         metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
         metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);

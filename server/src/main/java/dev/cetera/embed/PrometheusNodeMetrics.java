@@ -49,6 +49,15 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
         metrics.mvcc.events.follow(() -> watches.turns().counters().events());
         metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
+        var state = member.stateMemory();
+        metrics.memory.follow("state", state.limitBytes(), state::usedBytes, member::growthRefusals);
+        var watch = watches.turns().memory();
+        metrics.memory.follow(
+                "watchers",
+                watch.watcherLimitBytes(),
+                watches.turns().counters()::watcherBytes,
+                watch::watcherRefusals);
+        metrics.memory.follow("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
     }
 
     /// The index knows their number without looking at each.

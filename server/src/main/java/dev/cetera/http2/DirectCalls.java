@@ -1,5 +1,6 @@
 package dev.cetera.http2;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.cetera.rpc.DirectConnection.Frames;
 import io.grpc.Attributes;
 import io.grpc.Status;
@@ -116,11 +117,15 @@ final class DirectCalls {
     }
 
     /// A stream is closed, by whomever, or about to be.
-    void ended(int stream) {
+    ///
+    /// @return whether it was a direct call
+    @CanIgnoreReturnValue
+    boolean ended(int stream) {
         var call = calls.remove(stream);
         if (call != null) {
             call.ended();
         }
+        return call != null;
     }
 
     /// Its service has thrown something.

@@ -1,5 +1,8 @@
 package dev.cetera.http2;
 
+import dev.cetera.heap.HeapSize;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.Connections;
 import dev.cetera.rpc.DirectConnection;
@@ -15,9 +18,11 @@ import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -54,11 +59,26 @@ final class Http2StreamWriter implements DirectConnection {
     /// Of an answer, for which there is one more look: at 250 KB a second.
     private static final int BYTES_PER_LOOK = 3_750_000;
 
+    /// Flow control sees a chunk only once it is written, so without this bound every response would produce one.
+    private static final int MAX_PRODUCING = 2;
+
+    /// A chunk above this size, which only a large key-value causes, needs a reservation.
+    private static final int OVERSIZED_BYTES = 2 * PIECE_BYTES;
+
     private final GrpcHttp2ConnectionHandler connection;
     private final ConnectionTimeouts times;
     private final LongConsumer counter;
     private final Calls calls;
     private final ResponseBacklog responseBacklog;
+    private final MemoryBudget chunkBudget;
+
+    /// Null until the first streamed response.
+    private MemoryBudget.@Nullable Account chunkAccount;
+
+    /// The responses that wait until fewer chunks are being produced.
+    private final SequencedSet<Flow> deferred = new LinkedHashSet<>();
+
+    private int producing;
     /// The one that has had its turn last at the end.
     private final Map<Integer, Flow> flows = new LinkedHashMap<>();
     private final Map<Integer, EventStream> passages = new HashMap<>();
@@ -82,6 +102,10 @@ final class Http2StreamWriter implements DirectConnection {
         /// A message is about to be sent piece by piece: headers that are held back for it must leave.
         void beginAnswer(int stream);
 
+        /// See [DirectConnection#reservation].
+        @Nullable
+        Reservation reservation(int stream);
+
         /// Tells its service that a call is over.
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
@@ -91,6 +115,7 @@ final class Http2StreamWriter implements DirectConnection {
         this.times = lines.times();
         this.counter = lines.served().answered();
         this.responseBacklog = new ResponseBacklog(lines.unsent());
+        this.chunkBudget = lines.memory().chunks();
         this.calls = calls;
     }
 
@@ -149,7 +174,7 @@ final class Http2StreamWriter implements DirectConnection {
             listen();
             counter.accept(size);
             calls.beginAnswer(stream);
-            var flow = new Flow(here, stream, size, source);
+            var flow = new Flow(here, stream, size, source, chunkAccount(here));
             flows.put(stream, flow);
             flow.begin();
         });
@@ -219,6 +244,29 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
+    public @Nullable Reservation reservation(int stream) {
+        return calls.reservation(stream);
+    }
+
+    @Override
+    public void abort(int stream) {
+        add(() -> abort(stream, Http2Error.INTERNAL_ERROR));
+    }
+
+    private void abort(int stream, Http2Error error) {
+        var open = connection.connection().stream(stream);
+        if (open != null) {
+            reset(here(), stream, error);
+            open.close(); // Netty would keep the queued data until the client has read the reset
+        }
+    }
+
+    @Override
+    public boolean isOverloaded() {
+        return responseBacklog.isOverloaded();
+    }
+
+    @Override
     public void unsent(int change) {
         if (change == 0) {
             return;
@@ -257,6 +305,23 @@ final class Http2StreamWriter implements DirectConnection {
             }
         }
         of.goOn();
+    }
+
+    private MemoryBudget.Account chunkAccount(ChannelHandlerContext here) {
+        if (chunkAccount == null) {
+            var account = chunkBudget.open();
+            here.channel().closeFuture().addListener(_ -> account.close());
+            chunkAccount = account;
+        }
+        return chunkAccount;
+    }
+
+    /// Lets deferred responses produce their chunks.
+    private void produced() {
+        producing--;
+        while (producing < MAX_PRODUCING && !deferred.isEmpty()) {
+            deferred.removeFirst().goOn();
+        }
     }
 
     /// From the first long answer on: it costs the other calls of the connection a little.
@@ -362,6 +427,7 @@ final class Http2StreamWriter implements DirectConnection {
         private final ChannelHandlerContext here;
         private final int id;
         private final Source source;
+        private final MemoryBudget.Account account;
         private @Nullable ByteBuf prefix;
         private long left;
         private boolean making;
@@ -370,7 +436,8 @@ final class Http2StreamWriter implements DirectConnection {
         private int idleLooks;
         private @Nullable Future<?> looking;
 
-        Flow(ChannelHandlerContext here, int id, int size, Source source) {
+        Flow(ChannelHandlerContext here, int id, int size, Source source, MemoryBudget.Account account) {
+            this.account = account;
             this.here = here;
             this.id = id;
             this.source = source;
@@ -396,6 +463,11 @@ final class Http2StreamWriter implements DirectConnection {
                 here.executor().execute(this::goOn); // gRPC has them under way
             } else if (pieces == 0 || connection.encoder().flowController().isWritable(stream)) {
                 // To Netty no stream is writable when the client leaves enough unread on others: one piece always is.
+                if (producing == MAX_PRODUCING) {
+                    deferred.add(this);
+                    return;
+                }
+                producing++;
                 making = true;
                 pieces++;
                 idleLooks = 0;
@@ -413,7 +485,19 @@ final class Http2StreamWriter implements DirectConnection {
 
         @Override
         public void piece(byte[] piece, int length, boolean last) {
-            here.executor().execute(() -> write(Unpooled.wrappedBuffer(piece, 0, length), last));
+            var reservation =
+                    account.reserve(() -> here.executor().execute(() -> abort(id, Http2Error.ENHANCE_YOUR_CALM)));
+            if (length > OVERSIZED_BYTES && !reservation.growTo(HeapSize.ofArray(piece.length))) {
+                none();
+                return;
+            }
+            here.executor().execute(() -> {
+                try {
+                    write(Unpooled.wrappedBuffer(piece, 0, length), last, reservation);
+                } finally {
+                    produced();
+                }
+            });
         }
 
         @Override
@@ -421,17 +505,20 @@ final class Http2StreamWriter implements DirectConnection {
             here.executor().execute(() -> {
                 cutOff();
                 pieceGone(this);
+                produced();
             });
         }
 
-        private void write(ByteBuf piece, boolean last) {
+        private void write(ByteBuf piece, boolean last, Reservation reservation) {
             if (over) {
+                reservation.release();
                 pieceGone(this);
                 return;
             }
             making = false;
             left -= piece.readableBytes();
             if (left < 0 || last != (left == 0)) {
+                reservation.release();
                 cutOff();
                 pieceGone(this);
                 throw new IllegalStateException("the message length differs from the declared length");
@@ -443,7 +530,10 @@ final class Http2StreamWriter implements DirectConnection {
                 flows.remove(id);
                 end();
             }
-            Http2StreamWriter.this.write(here, id, data).addListener(_ -> pieceGone(this));
+            Http2StreamWriter.this.write(here, id, data).addListener(_ -> {
+                reservation.release();
+                pieceGone(this);
+            });
             connection.flush(here);
             if (last) {
                 source.sent();
@@ -478,6 +568,7 @@ final class Http2StreamWriter implements DirectConnection {
 
         private void end() {
             over = true;
+            deferred.remove(this);
             if (looking != null) {
                 looking.cancel(false);
             }

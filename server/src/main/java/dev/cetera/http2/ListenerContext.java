@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import dev.cetera.http.HttpRouter;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ConnectionTimeouts;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param handshakes runs the computations of TLS handshakes
 /// @param served     the services for calls that bypass grpc-java
 /// @param unsent     response bytes that grpc-java buffers for its clients
+/// @param memory     the budgets for requests and open streams
 public record ListenerContext(
         ConnectionGate heard,
         Supplier<@Nullable HttpRouter> pages,
@@ -36,4 +38,5 @@ public record ListenerContext(
         ConnectionLimit limit,
         Executor handshakes,
         DirectServices served,
-        AtomicLong unsent) {}
+        AtomicLong unsent,
+        ClientMemory memory) {}

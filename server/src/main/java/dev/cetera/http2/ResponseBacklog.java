@@ -55,6 +55,12 @@ final class ResponseBacklog {
         }
     }
 
+    /// Returns whether the unsent bytes are far above the level at which calls wait, with this connection among the
+    /// causes.
+    boolean isOverloaded() {
+        return unsent.get() >= FEW_UNSENT && allUnsent.get() > MANY_UNSENT + MANY_UNSENT / 2;
+    }
+
     /// Gives those who wait their turn, as far as there is room.
     void goOn() {
         while (!waiting.isEmpty() && hasRoom()) {

@@ -1,6 +1,7 @@
 package dev.cetera.http2;
 
 import dev.cetera.http.HttpPipeline;
+import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ListenOptions.Serves;
@@ -55,6 +56,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     /// From the first request on.
     private @Nullable DirectCalls direct;
 
+    /// Null until the first request.
+    private @Nullable RequestAdmission admission;
+
     public StreamDemultiplexer(
             Channel channel,
             GrpcHttp2ConnectionHandler connection,
@@ -82,6 +86,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
                 http2StreamWriter.ended(stream.id());
                 if (direct != null) {
                     direct.ended(stream.id());
+                }
+                if (admission != null) {
+                    admission.closed(stream.id());
                 }
             }
         });
@@ -130,6 +137,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             throws Http2Exception {
         if (direct == null) {
             direct = new DirectCalls(ctx, connection, lines.served(), attributes, http2StreamWriter);
+            admission = new RequestAdmission(ctx, connection, this, lines.memory());
             ConnectionLimit.asked(ctx.channel());
         }
         var begun = pages.get(streamId);
@@ -138,6 +146,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         } else if (isExpired(streamId)) {
             return; // trailers of a call that is over
         } else if (session == null || serves == Serves.GRPC || (serves == Serves.BOTH && isGrpc(headers))) {
+            if (admission != null && !admission.admit(streamId, headers, endStream)) {
+                return;
+            }
             leaveToGrpc(ctx, streamId);
             if (endStream || !direct.take(streamId, headers)) {
                 tellGrpc(ctx, streamId, headers, endStream);
@@ -172,6 +183,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             Objects.requireNonNull(direct).expire(streamId);
             return;
         }
+        Objects.requireNonNull(admission).delegated(streamId);
         http2StreamWriter.begin(ctx, streamId);
         super.onHeadersRead(ctx, streamId, headers, 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, 0, endStream);
         http2StreamWriter.begun();
@@ -197,6 +209,9 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
+        if (admission != null && !admission.admit(streamId, data, endOfStream)) {
+            return data.readableBytes() + padding;
+        }
         if (endOfStream && direct != null && direct.serve(streamId, data)) {
             return data.readableBytes() + padding;
         }
@@ -211,7 +226,17 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         if (isExpired(streamId)) {
             return data.readableBytes() + padding;
         }
-        return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+        var copy = Objects.requireNonNull(admission).copy(streamId, data);
+        try {
+            return super.onDataRead(ctx, streamId, copy, padding, endOfStream);
+        } finally {
+            copy.release();
+        }
+    }
+
+    @Override
+    public @Nullable Reservation reservation(int stream) {
+        return admission == null ? null : admission.reservation(stream);
     }
 
     @Override
@@ -242,8 +267,8 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     /// As if its client had said so.
     @Override
     public void forget(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
-        if (direct != null) {
-            direct.ended(streamId);
+        if (direct != null && direct.ended(streamId)) {
+            return; // grpc-java does not know the call, and would only count the reset against the client
         }
         super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
     }

@@ -50,7 +50,8 @@ public final class HttpListener implements AutoCloseable {
                 eventLoops.limit(),
                 eventLoops.handshakes(),
                 DirectServices.NONE,
-                eventLoops.unsent());
+                eventLoops.unsent(),
+                eventLoops.clientMemory());
         try {
             SocketFiles.prepare(bound);
         } catch (IOException failed) {

@@ -178,7 +178,8 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.handshakes(),
                 new DirectServices(
                         services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
-                eventLoops.unsent());
+                eventLoops.unsent(),
+                eventLoops.clientMemory());
         var bytes = new Bytes(metrics);
         var sockets = bind(
                 addresses,
@@ -219,7 +220,8 @@ public final class MuxListener implements AutoCloseable {
                 eventLoops.membersLimit(),
                 eventLoops.membersHandshakes(),
                 DirectServices.uncounted(services),
-                eventLoops.unsent());
+                eventLoops.unsent(),
+                eventLoops.peerMemory());
         var sockets = bind(
                 addresses,
                 ListenSocket::listen,

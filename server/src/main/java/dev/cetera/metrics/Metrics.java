@@ -14,6 +14,7 @@ public final class Metrics {
     public final Mvcc mvcc = new Mvcc(registry);
     public final PeerMetrics peers = new PeerMetrics(registry);
     public final LearnerMetrics learners = new LearnerMetrics(registry);
+    public final MemoryMetrics memory = new MemoryMetrics(registry);
     public final GrpcMetrics grpc;
 
     /// How the RPCs are measured.

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Limits inbound connections according to the open-file limit, reserving descriptors for the WAL, the backend and
-/// outbound peer connections. At the limit, new connections wait in the operating system's backlog until others close.
-/// Peers have a slightly higher limit than clients.
+/// Limits inbound connections according to the heap and the open-file limit, reserving descriptors for the WAL, the
+/// backend and outbound peer connections. At the limit, new connections wait in the operating system's backlog until
+/// others close. Peers have a slightly higher limit than clients.
 ///
 /// While connections are waiting, those that have not yet sent a request are closed, oldest first, so that idle or very
 /// slow connections cannot lock out real clients.
@@ -40,6 +40,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Files that an event loop has for itself, on Linux.
     private static final long FILES_PER_LOOP = 3;
+
+    /// An idle connection uses about a sixth of this.
+    private static final long HEAP_PER_CONNECTION = 64 << 10;
 
     /// What each connection has to ask for something, even then.
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -151,10 +154,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     static ConnectionLimit ofProcess() {
         var system = ManagementFactory.getOperatingSystemMXBean();
         long reserved = reserved(Runtime.getRuntime().availableProcessors());
-        return new ConnectionLimit(
-                system instanceof com.sun.management.UnixOperatingSystemMXBean unix
-                        ? Math.max(1, unix.getMaxFileDescriptorCount() - reserved)
-                        : Long.MAX_VALUE - FOR_MEMBERS);
+        long byFiles = system instanceof com.sun.management.UnixOperatingSystemMXBean unix
+                ? Math.max(1, unix.getMaxFileDescriptorCount() - reserved)
+                : Long.MAX_VALUE;
+        return new ConnectionLimit(Math.min(byFiles, Runtime.getRuntime().maxMemory() / HEAP_PER_CONNECTION));
     }
 
     /// Files that are not for others' connections. Each processor has an event loop, one more is for members, and
@@ -178,7 +181,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     void enter(Channel connection) {
         connection.attr(COUNTED).set(count);
         if (!count.enter(connection, most) && said.compareAndSet(false, true)) {
-            LOG.warning(most + " connections are open, which is the maximum; raise the open-file limit");
+            LOG.warning(most + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
         var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
     }

@@ -1,6 +1,7 @@
 package dev.cetera.net;
 
 import dev.cetera.loop.BatchScope;
+import dev.cetera.memory.ClientMemory;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultSelectStrategyFactory;
@@ -61,6 +62,8 @@ public final class EventLoops implements AutoCloseable {
     private final ConnectionLimit limit;
     private final ConnectionLimit membersLimit;
     private final AtomicLong unsent = new AtomicLong();
+    private final ClientMemory clientMemory = ClientMemory.ofHeap();
+    private final ClientMemory peerMemory = ClientMemory.ofHeap();
     private volatile @Nullable InetSocketAddress source;
 
     EventLoops(
@@ -217,6 +220,17 @@ public final class EventLoops implements AutoCloseable {
     /// Bytes of answers that gRPC holds for their clients, on all ports.
     public AtomicLong unsent() {
         return unsent;
+    }
+
+    /// Returns the budgets for calls on the client ports.
+    public ClientMemory clientMemory() {
+        return clientMemory;
+    }
+
+    /// Returns the budgets for gRPC calls on the peer ports, which clients therefore cannot exhaust. Raft messages are
+    /// not counted.
+    public ClientMemory peerMemory() {
+        return peerMemory;
     }
 
     private static final class Workers extends DefaultThreadFactory {

@@ -35,4 +35,21 @@ public interface Callback<T> {
             }
         };
     }
+
+    /// Returns a callback that runs `first` and then completes `callback` with the same result.
+    static <T> Callback<T> after(Runnable first, Callback<T> callback) {
+        return new Callback<>() {
+            @Override
+            public void done(T value) {
+                first.run();
+                callback.done(value);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                first.run();
+                callback.refused(why);
+            }
+        };
+    }
 }

@@ -63,6 +63,12 @@ public interface ChunkedResponseSink {
     /// that are counted here hold back [#whenRoom].
     void unsent(int change);
 
+    /// Returns whether so many response bytes are unsent that reads must be refused. [#whenRoom] alone is no bound,
+    /// because any number of linearizable reads can start before the first one is answered.
+    default boolean isOverloaded() {
+        return false;
+    }
+
     /// A call that is scheduled to produce a potentially large response.
     interface ScheduledCall {
         /// Of its request, which is held until it begins.

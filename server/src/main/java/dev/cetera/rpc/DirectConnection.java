@@ -1,6 +1,8 @@
 package dev.cetera.rpc;
 
+import dev.cetera.memory.Reservation;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Direct access to a call's connection, for sending messages in bulk. grpc-java handles messages one at a time, with
 /// an overhead of several times the cost of the message itself. Thread-safe.
@@ -30,6 +32,14 @@ public interface DirectConnection extends ChunkedResponseSink {
     ///
     /// @param gone told on the event loop when they have left for the client, or never will
     void pass(int stream, Frames messages, Runnable gone);
+
+    /// Returns the reservation of a call with a single request, or null if there is none. Event loop only.
+    default @Nullable Reservation reservation(int stream) {
+        return null;
+    }
+
+    /// Resets a stream and discards its unsent messages. The client sees an error after which it resumes a watch.
+    void abort(int stream);
 
     /// Runs something on the event loop, behind all that was passed before.
     void after(Runnable what);

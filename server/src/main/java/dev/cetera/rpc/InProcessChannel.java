@@ -51,11 +51,20 @@ public final class InProcessChannel {
     /// @param attributes of the call that these calls serve; who has shown a certificate is known by them
     public Channel as(Metadata identity, Attributes attributes) {
         // The way to that call's client is not for these, which come on any thread.
-        var known = attributes.toBuilder().discard(ChunkedResponseSink.KEY).build();
+        var known = attributes.toBuilder()
+                .discard(ChunkedResponseSink.KEY)
+                .discard(CallMemory.ATTRIBUTE)
+                .build();
         return new Channel() {
             @Override
             public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
-                return new InProcessCall<>(method, services, identity, known);
+                var reservation = options.getOption(CallMemory.OPTION);
+                var all = reservation == null
+                        ? known
+                        : known.toBuilder()
+                                .set(CallMemory.ATTRIBUTE, reservation)
+                                .build();
+                return new InProcessCall<>(method, services, identity, all);
             }
 
             @Override

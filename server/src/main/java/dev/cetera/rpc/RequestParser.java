@@ -1,11 +1,16 @@
 package dev.cetera.rpc;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -28,6 +33,9 @@ public final class RequestParser {
             return stream;
         }
     };
+
+    /// Protobuf's recursion limit.
+    private static final int MAX_DEPTH = 100;
 
     private RequestParser() {}
 
@@ -53,6 +61,37 @@ public final class RequestParser {
             return message;
         } catch (InvalidProtocolBufferException malformed) {
             throw malformed(malformed).asException();
+        }
+    }
+
+    /// Returns the number of nested messages that parsing `bytes` creates, without creating them. Counting stops where
+    /// the input is malformed, as parsing does.
+    public static long countMessages(byte[] bytes, Parser<? extends Message> parser) {
+        var count = new long[1];
+        try {
+            var type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
+            countMessages(CodedInputStream.newInstance(bytes), type, MAX_DEPTH, count);
+        } catch (IOException _) {
+            // Parsing reports it.
+        }
+        return count[0];
+    }
+
+    private static void countMessages(CodedInputStream in, Descriptor type, int depth, long[] count)
+            throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            if (depth > 0
+                    && field != null
+                    && field.getType() == FieldDescriptor.Type.MESSAGE
+                    && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+                count[0]++;
+                int outer = in.pushLimit(in.readRawVarint32());
+                countMessages(in, field.getMessageType(), depth - 1, count);
+                in.popLimit(outer);
+            } else if (!in.skipField(tag)) {
+                return;
+            }
         }
     }
 

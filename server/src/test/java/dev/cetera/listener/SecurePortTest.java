@@ -12,6 +12,7 @@ import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.logs.LogLines;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.net.ConnectionGate;
 import dev.cetera.net.ConnectionLimit;
 import dev.cetera.net.ConnectionTimeouts;
@@ -541,7 +542,8 @@ class SecurePortTest {
                 new ConnectionLimit(1),
                 waiting::add,
                 DirectServices.NONE,
-                new AtomicLong());
+                new AtomicLong(),
+                ClientMemory.ofHeap());
         var listenerSecurity = new ListenerSecurity(
                 ServerTls.open(demanding(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
         var connection = new EmbeddedChannel(TlsDetector.of(

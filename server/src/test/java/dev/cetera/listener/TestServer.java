@@ -2,6 +2,7 @@ package dev.cetera.listener;
 
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
@@ -95,6 +96,10 @@ public final class TestServer implements AutoCloseable {
 
     public ManagedChannel channel() {
         return channel;
+    }
+
+    public ClientMemory memory() {
+        return eventLoops.clientMemory();
     }
 
     /// As if clients of other ports had left so many bytes of answers unread.

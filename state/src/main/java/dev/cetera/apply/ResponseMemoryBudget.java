@@ -1,5 +1,6 @@
 package dev.cetera.apply;
 
+import dev.cetera.heap.HeapSize;
 import dev.cetera.schema.KeyValue;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -17,7 +18,7 @@ public final class ResponseMemoryBudget {
     private static final long MOST_BYTES = Integer.MAX_VALUE - (64L << 20);
 
     /// What the heap needs for a key-value beside its bytes.
-    private static final long OBJECT_BYTES = 48;
+    private static final long OBJECT_BYTES = 32;
 
     private final long bytes;
     private final long freeBytes;
@@ -87,7 +88,7 @@ public final class ResponseMemoryBudget {
         }
 
         private static long bytes(KeyValue kv) {
-            return OBJECT_BYTES + kv.encoded().length;
+            return OBJECT_BYTES + HeapSize.ofArray(kv.encoded().length);
         }
 
         /// Takes what one more key-value needs. False when that is not there, and from then on.
@@ -95,7 +96,8 @@ public final class ResponseMemoryBudget {
             long more = bytes(kv);
             if (!exceeded && used + more > allowed) {
                 long step = Math.max(STEP_BYTES, used + more - allowed);
-                exceeded = used + more > MOST_BYTES || !tryTake(step * copies);
+                // A long response counts in full, or many that barely exceed the free size would escape the budget.
+                exceeded = used + more > MOST_BYTES || !tryTake((isLong() ? step : freeBytes + step) * copies);
                 allowed += exceeded ? 0 : step;
             }
             used += exceeded ? 0 : more;
@@ -127,7 +129,7 @@ public final class ResponseMemoryBudget {
         /// The answer is gone.
         @Override
         public void close() {
-            giveBack((allowed - freeBytes) * copies);
+            giveBack(isLong() ? allowed * copies : 0);
             allowed = freeBytes;
         }
     }

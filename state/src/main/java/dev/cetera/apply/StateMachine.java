@@ -75,6 +75,7 @@ public final class StateMachine {
     private final V2Store legacy;
     private final Members members;
     private final Quota quota;
+    private final StateMemory memory;
     private final ResponseMemoryBudget budget;
     private final TxnApplier txnApplier;
     private final AuthApplier authApplier;
@@ -86,6 +87,8 @@ public final class StateMachine {
     /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
     private long contained;
 
+    private long growths;
+
     private StateMachine(
             Backend backend,
             Store store,
@@ -96,6 +99,7 @@ public final class StateMachine {
             V2Store legacy,
             Members members,
             Quota quota,
+            long memoryBytes,
             ResponseMemoryBudget budget,
             Version release,
             ChangeListener watchers)
@@ -111,6 +115,7 @@ public final class StateMachine {
         this.members = members;
         this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
         this.quota = quota;
+        this.memory = new StateMemory(memoryBytes, store, lessor, authStore);
         this.budget = budget;
         this.txnApplier = new TxnApplier(lessor, budget);
         this.release = release;
@@ -183,6 +188,7 @@ public final class StateMachine {
                 legacy,
                 members,
                 new Quota(quotaBytes, backend::size),
+                limits.memoryBytes(),
                 ResponseMemoryBudget.ofHeap(ANSWERS_HEAP_SHARE, limits.freeAnswerBytes()),
                 release,
                 watchers);
@@ -216,6 +222,10 @@ public final class StateMachine {
 
     public Members members() {
         return members;
+    }
+
+    public StateMemory memory() {
+        return memory;
     }
 
     public Quota quota() {
@@ -325,6 +335,11 @@ public final class StateMachine {
         return unfinished[0];
     }
 
+    /// Returns the number of applied requests that could add keys, revisions or leases.
+    public long growths() {
+        return growths;
+    }
+
     /// Applies one committed entry, the next one after the last.
     ///
     /// @param nowNanos     for the deadline of a new lease, where this member counts down
@@ -392,6 +407,9 @@ public final class StateMachine {
         if (request.hasLeaseRevoke()) {
             long lease = request.getLeaseRevoke().getID();
             return new ApplyResult.Revoked(payload.id(), revoke(lease), lease);
+        }
+        if (memory.growth(request) > 0) {
+            growths++;
         }
         // etcd applies what it has no room for and answers that there was none: all members must do the same.
         boolean overQuota = !quota.allows(request, clusterVersion());

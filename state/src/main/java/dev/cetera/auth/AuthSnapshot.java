@@ -17,11 +17,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// While authentication is disabled, every check succeeds (returns null).
 public final class AuthSnapshot {
+    /// The objects of one user, role, grant or permission, without their contents.
+    private static final long ITEM_BYTES = 128;
+
     private final boolean enabled;
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
     private final ConcurrentHashMap<String, Keys> keys = new ConcurrentHashMap<>();
+
+    /// Caches [#bytes]; negative until it is computed.
+    private volatile long bytes = -1;
 
     /// What a user may read and write.
     private record Keys(KeyRangeSet readable, KeyRangeSet writable) {}
@@ -49,6 +55,50 @@ public final class AuthSnapshot {
     /// Rises with every change of users, roles and permissions. Starts at 1.
     public long revision() {
         return revision;
+    }
+
+    /// Returns the estimated heap usage of all users and roles, including each user's cached permissions.
+    public long bytes() {
+        long sum = bytes;
+        if (sum < 0) {
+            sum = 0;
+            for (var role : roles.values()) {
+                sum += bytes(role);
+            }
+            for (var user : users.values()) {
+                sum += itemBytes(user.getSerializedSize());
+                for (var name : user.getRolesList()) {
+                    var role = roles.get(name);
+                    sum += role == null ? ITEM_BYTES : bytes(role);
+                }
+            }
+            bytes = sum;
+        }
+        return sum;
+    }
+
+    /// Returns what a user, role, grant or permission with this encoded size adds to [#bytes]. Names are held as
+    /// bytes and as strings, and permission keys once for reading and once for writing.
+    public static long itemBytes(int encodedSize) {
+        return ITEM_BYTES + 2L * encodedSize;
+    }
+
+    /// Returns what granting a role to a user adds to [#bytes].
+    public long grantBytes(String role) {
+        var found = roles.get(role);
+        return found == null ? 0 : bytes(found);
+    }
+
+    /// Returns the number of copies of a role's permissions that [#bytes] counts.
+    public long copies(String role) {
+        return 1
+                + users.values().stream()
+                        .filter(user -> user.getRolesList().contains(role))
+                        .count();
+    }
+
+    private static long bytes(Role role) {
+        return itemBytes(role.getSerializedSize()) + ITEM_BYTES * role.getKeyPermissionCount();
     }
 
     /// The bcrypt hash of a user's password; null when there is no such user.

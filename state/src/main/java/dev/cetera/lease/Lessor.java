@@ -3,12 +3,14 @@ package dev.cetera.lease;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.heap.HeapSize;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// Holds a member's leases and the keys attached to them.
@@ -39,6 +41,13 @@ public final class Lessor {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
+    /// The estimated heap usage of a lease without its keys.
+    public static final long LEASE_BYTES = 128;
+
+    /// An attached key's map entries, plus most of what deleting it takes: a lease that expires deletes all its keys
+    /// at once, and that cannot be refused.
+    private static final long ATTACHMENT_BYTES = 304;
+
     private final long minTtlSeconds;
     private final LeaseLimits limits;
 
@@ -53,6 +62,9 @@ public final class Lessor {
 
     @GuardedBy("this")
     private boolean primary;
+
+    /// Written under the lock, and read without it.
+    private final AtomicLong bytes = new AtomicLong();
 
     /// As below, with the usual limits.
     public Lessor(long minTtlSeconds) {
@@ -91,6 +103,7 @@ public final class Lessor {
         }
         var lease = new Lease(id, Math.max(ttlSeconds, minTtlSeconds));
         leases.put(id, lease);
+        bytes.addAndGet(LEASE_BYTES);
         if (primary) {
             leaseExpiryHeap.schedule(lease, deadline(lease, nowNanos, 0));
         }
@@ -123,13 +136,28 @@ public final class Lessor {
         var lease = leases.remove(id);
         if (lease != null) {
             leaseExpiryHeap.remove(lease);
-            lease.keys().forEach(key -> attachments.remove(new Key(key)));
+            long freed = LEASE_BYTES;
+            for (var key : lease.keys()) {
+                attachments.remove(new Key(key));
+                freed += attachmentBytes(key.length);
+            }
+            bytes.addAndGet(-freed);
         }
         return LeaseRow.key(id);
     }
 
     public synchronized boolean exists(long id) {
         return leases.containsKey(id);
+    }
+
+    /// Returns the estimated heap usage of all leases and their attachments.
+    public long bytes() {
+        return bytes.get();
+    }
+
+    /// Returns what attaching a key of this length adds to [#bytes]. A key that moves between leases is held twice.
+    public static long attachmentBytes(int keyLength) {
+        return ATTACHMENT_BYTES + HeapSize.ofArray(keyLength) + keyLength;
     }
 
     public synchronized int size() {
@@ -149,7 +177,9 @@ public final class Lessor {
         }
         var wrapped = new Key(key);
         var before = attachments.put(wrapped, lease);
-        if (before != null && before != lease) {
+        if (before == null) {
+            bytes.addAndGet(attachmentBytes(key.length));
+        } else if (before != lease) {
             before.detach(wrapped);
         }
         lease.attach(wrapped);
@@ -162,6 +192,7 @@ public final class Lessor {
         var lease = attachments.remove(wrapped);
         if (lease != null) {
             lease.detach(wrapped);
+            bytes.addAndGet(-attachmentBytes(key.length));
         }
     }
 
@@ -194,6 +225,7 @@ public final class Lessor {
             attachments.clear();
             leases.clear();
             restored.forEach(lease -> leases.put(lease.id, lease));
+            bytes.set(LEASE_BYTES * leases.size());
             attached.forEach((lease, keys) -> {
                 for (var key : keys) {
                     boolean _ = attach(lease, key);

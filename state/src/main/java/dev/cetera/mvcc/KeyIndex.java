@@ -17,6 +17,7 @@ final class KeyIndex {
     private final int sparse;
 
     private long edition;
+    private long bytes;
     private Node top = new Leaf(0, SortedKeys.NONE, new KeyVersion[0], 0);
 
     /// The upper half of the node that the last step of [#compute] split, with the least key that may be in
@@ -40,6 +41,11 @@ final class KeyIndex {
     @Nullable
     KeyVersion get(byte[] key) {
         return find(top, key);
+    }
+
+    /// Returns the estimated heap usage; see [IndexSize].
+    long bytes() {
+        return bytes;
     }
 
     /// What the index holds right now; valid until the next change.
@@ -103,6 +109,7 @@ final class KeyIndex {
         }
         var own = own(leaf);
         own.live += alive(after) - alive(before);
+        bytes += IndexSize.of(key, after) - IndexSize.of(key, before);
         if (i >= 0) {
             own.versions[i] = after;
             return own;
@@ -122,6 +129,7 @@ final class KeyIndex {
             own.live -= right.live;
             upper = right;
             upperFrom = right.keys.get(0);
+            bytes += IndexSize.ofSeparator(upperFrom);
         }
         return own;
     }
@@ -159,6 +167,7 @@ final class KeyIndex {
         }
         var own = own(leaf);
         own.live -= alive(own.versions[i]);
+        bytes -= IndexSize.of(key, own.versions[i]);
         own.keys = own.keys.without(i);
         own.versions = without(own.versions, i);
         return own;
@@ -173,7 +182,11 @@ final class KeyIndex {
         own.live += child.live - liveBefore;
         if (child.size() == 0) {
             own.children = without(own.children, i);
-            own.from = own.from.size() == 0 ? own.from : own.from.without(Math.max(0, i - 1));
+            if (own.from.size() > 0) {
+                var separator = Math.max(0, i - 1);
+                bytes -= IndexSize.ofSeparator(own.from.get(separator));
+                own.from = own.from.without(separator);
+            }
         } else if (child.size() < sparse && own.children.length > 1) {
             joinWithNeighbour(own, i == 0 ? 0 : i - 1);
         }
@@ -188,6 +201,7 @@ final class KeyIndex {
         }
         own.children = without(own.children, left + 1);
         if (a instanceof Leaf one && b instanceof Leaf two) {
+            bytes -= IndexSize.ofSeparator(own.from.get(left));
             own.children[left] =
                     new Leaf(edition, one.keys.and(two.keys), joined(one.versions, two.versions), a.live + b.live);
         } else if (a instanceof Branch one && b instanceof Branch two) {

@@ -36,6 +36,7 @@ public final class Store {
     private IndexCompaction indexCompaction;
 
     private volatile View view;
+    private volatile long indexBytes;
 
     @SuppressWarnings("this-escape") // the view only keeps the reference
     Store(Backend backend, StoreLimits limits, KeyIndex index, long revision, long compactRevision) {
@@ -43,6 +44,7 @@ public final class Store {
         this.limits = limits;
         this.index = index;
         indexCompaction = new IndexCompaction(index);
+        indexBytes = index.bytes();
         view = new View(this, index.root(), tail.slice(), revision, compactRevision);
     }
 
@@ -95,6 +97,7 @@ public final class Store {
     /// @return a compaction that is to be driven on
     public @Nullable Compaction replaceBy(LoadedIndex loadedIndex) {
         index = loadedIndex.index();
+        indexBytes = index.bytes();
         tail = new Tail();
         indexCompaction = new IndexCompaction(index);
         // What a compaction has begun to take away may be missing already: nobody may see the index without that mark.
@@ -152,10 +155,16 @@ public final class Store {
     }
 
     private void publish(long revision) {
+        indexBytes = index.bytes();
         view = new View(this, index.root(), tail.slice(), revision, view.compactRevision());
     }
 
     // ---- any thread ----
+
+    /// Returns the estimated heap usage of the key index; see [IndexSize].
+    public long indexBytes() {
+        return indexBytes;
+    }
 
     public StoreLimits limits() {
         return limits;

@@ -8,6 +8,7 @@ public final class WatchCounters {
     final LongAdder watchers = new LongAdder();
     final LongAdder slowWatchers = new LongAdder();
     final LongAdder events = new LongAdder();
+    final LongAdder watcherBytes = new LongAdder();
 
     /// Open streams.
     public long streams() {
@@ -15,6 +16,11 @@ public final class WatchCounters {
     }
 
     /// Watchers of all streams.
+    /// Returns the estimated heap usage of all watchers.
+    public long watcherBytes() {
+        return watcherBytes.sum();
+    }
+
     public long watchers() {
         return watchers.sum();
     }

@@ -210,7 +210,13 @@ public final class WatchHub {
         var watcher = new Watcher(stream, id, interest, spec);
         stream.watchers.put(id, watcher);
         counters.watchers.increment();
+        account(stream, spec.heapBytes());
         place(watcher, Math.max(1, from));
+    }
+
+    private void account(WatchStream stream, long bytes) {
+        stream.watcherBytes += bytes;
+        counters.watcherBytes.add(bytes);
     }
 
     // ---- where watchers stand ----
@@ -260,6 +266,7 @@ public final class WatchHub {
     private void detach(Watcher watcher) {
         displace(watcher);
         counters.watchers.decrement();
+        account(watcher.stream, -watcher.spec.heapBytes());
         var interest = watcher.interest;
         if (--interest.users == 0) {
             interests.remove(interest.key);

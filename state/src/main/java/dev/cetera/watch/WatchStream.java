@@ -31,6 +31,8 @@ public final class WatchStream {
     final SequencedSet<Long> ended = new LinkedHashSet<>();
 
     long nextId;
+
+    long watcherBytes;
     /// A request is being answered; the next one is asked for when [#answers] is empty.
     boolean requestOpen;
     /// The revision that must have been dispatched before the open progress request is answered.
@@ -49,6 +51,11 @@ public final class WatchStream {
 
     WatchStream(WatchSink watchSink) {
         this.outlet = watchSink;
+    }
+
+    /// Returns the estimated heap usage of this stream's watchers.
+    public long watcherBytes() {
+        return watcherBytes;
     }
 
     /// The member ends one of its watches.

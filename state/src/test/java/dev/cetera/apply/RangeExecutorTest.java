@@ -108,7 +108,7 @@ final class RangeExecutorTest {
                 .mapToObj(i -> KeyValue.put(new byte[] {(byte) (i / 100), (byte) i}, 1, 1, 1, new byte[100_000], 0))
                 .toList();
         var last = RangeRequest.newBuilder().setSortOrder(SortOrder.DESCEND).setLimit(3);
-        var budget = new ResponseMemoryBudget(200_000);
+        var budget = new ResponseMemoryBudget(200_000 + ResponseMemoryBudget.FREE_BYTES);
         assertThat(range(kvs, last, budget)).isEqualTo(new Outcome.Done<>(obviously(kvs, last.build())));
         assertThat(range(kvs, last.setLimit(6), budget)).isEqualTo(new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE));
     }

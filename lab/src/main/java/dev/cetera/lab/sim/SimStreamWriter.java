@@ -64,6 +64,12 @@ final class SimStreamWriter implements DirectConnection {
         }
     }
 
+    /// Only unread events of an eighth of the heap lead here, and the simulator's are a few kilobytes.
+    @Override
+    public void abort(int stream) {
+        throw new IllegalStateException("a watch stream was reset for lack of memory");
+    }
+
     // ---- the call ----
 
     /// Whether events go this way: then gRPC knows nothing of the room for them.

@@ -39,6 +39,7 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.REQUEST_TOO_LARGE, Reason.NOT_PROPOSED);
         // The queue of what is committed and not yet applied is too long.
         NOTHING_DONE.put(Refusal.TOO_MANY_REQUESTS, Reason.NOT_PROPOSED);
+        NOTHING_DONE.put(Refusal.NO_MEMORY, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NOT_CAPABLE, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.TXN_NEEDS_NEWER_CLUSTER, Reason.NOT_PROPOSED);
         // Said before anything else to whom asks for it in the metadata. Renewals are another matter, see below.

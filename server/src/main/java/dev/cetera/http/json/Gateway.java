@@ -1,16 +1,13 @@
 package dev.cetera.http.json;
 
 import dev.cetera.apply.ResponseMemoryBudget;
+import dev.cetera.memory.ClientMemory;
 import dev.cetera.rpc.InProcessChannel;
 import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
-import java.util.concurrent.atomic.AtomicLong;
 
 /// The JSON gateway, which serves the gRPC methods as JSON over HTTP. Thread-safe.
 public final class Gateway {
-    /// Of requests that have come in part, on all connections together.
-    private static final long MAX_PARTIAL_BYTES = 64L << 20;
-
     /// Base64 makes four bytes of three, and there are names and blanks.
     private static final int TEXT_PER_BYTE = 2;
 
@@ -27,33 +24,39 @@ public final class Gateway {
     /// @param maxTextBytes the maximum size of the JSON of one message
     /// @param patienceMillis the timeout for receiving the body of a single-request call, and for a client that
     ///     reads nothing
-    /// @param partialBytes the bytes of partially received requests, across all connections
+    /// @param memory the budgets for requests and open streams
     /// @param answers the memory budget for responses that are buffered until they are written
     record CallContext(
-            Channel calls,
-            int maxTextBytes,
-            long patienceMillis,
-            AtomicLong partialBytes,
-            ResponseMemoryBudget answers) {
-        boolean hasRoom() {
-            return partialBytes.get() <= MAX_PARTIAL_BYTES;
-        }
-    }
+            Channel calls, int maxTextBytes, long patienceMillis, ClientMemory memory, ResponseMemoryBudget answers) {}
 
     /// @param calls           how the member's services are called
     /// @param maxMessageBytes of a gRPC request
     /// @param patienceMillis  in which the body of a call with one request must have come, and a client must read
     ///     something
     public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis) {
-        this(calls, maxMessageBytes, patienceMillis, ResponseMemoryBudget.ofHeap(HEAP_SHARE));
+        this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap());
+    }
+
+    /// As above, with budgets that are shared with gRPC.
+    public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ClientMemory memory) {
+        this(calls, maxMessageBytes, patienceMillis, memory, ResponseMemoryBudget.ofHeap(HEAP_SHARE));
     }
 
     /// As above.
     ///
     /// @param answers for what has to be held until it is written
     Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ResponseMemoryBudget answers) {
+        this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap(), answers);
+    }
+
+    private Gateway(
+            InProcessChannel calls,
+            int maxMessageBytes,
+            long patienceMillis,
+            ClientMemory memory,
+            ResponseMemoryBudget answers) {
         int maxText = (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_MORE);
-        callContext = new CallContext(calls.channel(), maxText, patienceMillis, new AtomicLong(), answers);
+        callContext = new CallContext(calls.channel(), maxText, patienceMillis, memory, answers);
     }
 
     /// For one connection, to stand between HTTP's codec and the pages. It takes one request at a time, and

@@ -3,7 +3,7 @@ package dev.cetera.http.json;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
 import dev.cetera.apply.ResponseMemoryBudget;
-import io.grpc.CallOptions;
+import dev.cetera.memory.ClientMemory;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -29,11 +29,15 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private final JsonResponse jsonResponse;
     private final JsonSplitter splitter;
     private final RequestReader reader;
+    private final GatewayMemory memory;
     private Metadata metadata = new Metadata();
     private @Nullable ClientCall<Q, byte[]> call;
     private @Nullable Future<?> bodyDeadline;
     private @Nullable Future<?> deadline;
-    private int partial;
+
+    /// The JSON bytes of the messages that the service has not taken yet.
+    private long queuedBytes;
+
     private boolean noMore;
     private boolean paused;
     /// Nothing more is answered.
@@ -48,12 +52,19 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         this.callContext = callContext;
         this.route = route;
         this.splitter = new JsonSplitter(callContext.maxTextBytes());
+        this.memory = new GatewayMemory(
+                callContext.memory(), route, () -> ctx.executor().execute(this::refuseForMemory));
         this.reader = new RequestReader(route.dialect());
         this.jsonResponse =
                 new JsonResponse(ctx, route, responseSink, this::askForMore, this::over, callContext.patienceMillis());
     }
 
-    void begin(HttpHeaders headers) {
+    /// @param contentLength the announced length of the body; 0 if unknown
+    void begin(HttpHeaders headers, long contentLength) {
+        if (!memory.open(headers, contentLength)) {
+            refuseForMemory();
+            return;
+        }
         try {
             var timeout = CallHeaders.timeoutNanos(headers);
             if (timeout != null && timeout < 0) {
@@ -87,28 +98,28 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     // ---- the request ----
 
     void content(ByteBuf bytes, boolean last) {
+        memory.received(bytes.readableBytes());
         for (var value = splitter.next(bytes); value != null; value = noMore ? null : splitter.next(bytes)) {
             value(value);
         }
-        count();
         if (noMore) {
+            splitter.discard();
             return;
         }
         if (splitter.isOverfull()) {
             refuse(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max ("
                     + splitter.length() + " vs. " + callContext.maxTextBytes() + ")"));
-        } else if (!callContext.hasRoom()) {
-            refuse(Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests"));
+        } else if (!memory.hold(splitter.capacity() + queuedBytes)) {
+            refuseForMemory();
         } else if (last) {
             end();
         }
     }
 
-    /// Keeps account of what is kept of requests that have come in part.
-    private void count() {
-        int now = noMore ? 0 : splitter.size();
-        callContext.partialBytes().addAndGet(now - partial);
-        partial = now;
+    private void refuseForMemory() {
+        if (!over) {
+            refuse(Refusal.TOO_MANY_REQUESTS.status());
+        }
     }
 
     private void end() {
@@ -127,10 +138,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         } else {
             send(route.request());
         }
-        count();
     }
 
     private void value(byte[] text) {
+        if (!memory.hold(text.length + queuedBytes + ClientMemory.MESSAGE_BYTES * objects(text))) {
+            refuseForMemory();
+            return;
+        }
         Q message;
         try {
             message = reader.read(text, route.request());
@@ -139,6 +153,18 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
             return;
         }
         send(message);
+        if (paused) {
+            queuedBytes += text.length;
+        }
+    }
+
+    /// Returns an upper bound for the number of messages that parsing creates.
+    private static long objects(byte[] json) {
+        long count = 0;
+        for (byte each : json) {
+            count += each == '{' ? 1 : 0;
+        }
+        return count;
     }
 
     /// A stream goes on without what can't be read and all that follows it.
@@ -153,6 +179,10 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     private void send(Q message) {
+        if (!route.takesMany() && !memory.complete(message.getSerializedSize())) {
+            refuseForMemory();
+            return;
+        }
         var to = started();
         to.sendMessage(message);
         if (!route.takesMany()) {
@@ -168,7 +198,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private ClientCall<Q, byte[]> started() {
         var begun = call;
         if (begun == null) {
-            begun = callContext.calls().newCall(route.method(), CallOptions.DEFAULT);
+            begun = callContext.calls().newCall(route.method(), memory.options());
             call = begun;
             begun.start(this, metadata);
             begun.request(1);
@@ -179,7 +209,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     /// Ends it, whether the call has begun or not.
     private void refuse(Status why) {
         noMore = true;
-        count();
+        splitter.discard();
+        memory.close();
         if (call == null) {
             jsonResponse.refuse(why);
         } else {
@@ -208,7 +239,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private void over() {
         over = true;
         noMore = true;
-        count();
+        splitter.discard();
+        memory.close();
         letGo();
         stop(bodyDeadline);
         stop(deadline);
@@ -222,6 +254,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     private void askForMore() {
+        callContext.answers().giveBack(heldBefore); // that part has been written
+        heldBefore = 0;
         if (route.answersMany()) {
             letGo(); // the message before is out, and the next one may be long in coming
         }
@@ -239,6 +273,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private void goOn() {
         if (paused) {
             paused = false;
+            queuedBytes = 0;
+            boolean _ = memory.hold(splitter.capacity()); // it only shrinks
             ctx.channel().config().setAutoRead(true);
         }
     }
@@ -257,29 +293,30 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     @Override
     public void onMessage(byte[] message) {
-        ctx.executor().execute(() -> {
-            if (over) {
-                return;
-            }
-            if (holds(message.length)) {
-                jsonResponse.message(message);
-            } else if (call != null) {
-                jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
-                call.cancel("cannot buffer the response", null);
-            }
-        });
+        // Before the hand-over, or the event loop's queue would hold any number of messages.
+        long bytes = message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
+        if (callContext.answers().tryTake(bytes)) {
+            ctx.executor().execute(() -> deliver(message, bytes));
+        } else {
+            ctx.executor().execute(this::refuseResponse);
+        }
     }
 
-    /// Whether there is room for another part of the answer. The one before the last is written by now.
-    private boolean holds(int bytes) {
-        callContext.answers().giveBack(heldBefore);
-        heldBefore = held;
-        held = bytes > ResponseMemoryBudget.FREE_BYTES ? bytes : 0;
-        if (callContext.answers().tryTake(held)) {
-            return true;
+    private void deliver(byte[] message, long bytes) {
+        if (over) {
+            callContext.answers().giveBack(bytes);
+            return;
         }
-        held = 0;
-        return false;
+        heldBefore += held;
+        held = bytes;
+        jsonResponse.message(message);
+    }
+
+    private void refuseResponse() {
+        if (!over && call != null) {
+            jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
+            call.cancel("cannot buffer the response", null);
+        }
     }
 
     @Override

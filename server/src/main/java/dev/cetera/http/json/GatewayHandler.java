@@ -72,7 +72,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         } else {
             var begun = new GatewayCall<>(ctx, callContext, route, its);
             gatewayCall = begun;
-            begun.begin(request.headers());
+            begun.begin(request.headers(), HttpUtil.getContentLength(request, 0L));
             if (begun.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
                 its.goOn();
             }

@@ -22,9 +22,15 @@ final class JsonSplitter {
         this.limit = limit;
     }
 
-    /// Bytes that it keeps.
-    int size() {
-        return size;
+    /// Returns the size of the buffer.
+    int capacity() {
+        return value.length;
+    }
+
+    /// Frees the buffer of a value that is no longer wanted.
+    void discard() {
+        value = new byte[0];
+        size = 0;
     }
 
     /// Bytes of the value so far, with what came before it.

@@ -86,7 +86,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
                 .handshake(ctx.channel(), head, told, ctx.newPromise());
         var begun = new GatewayCall<>(ctx, callContext, route, new WebSocketResponseSink(ctx));
         gatewayCall = begun;
-        begun.begin(headers());
+        begun.begin(headers(), 0);
     }
 
     private String protocol() {

@@ -134,6 +134,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private final StateMachine machine;
     private final PendingProposals<Outcome<? extends Message>> proposals;
+    private final MemoryAlarm memoryAlarm;
     private final Effects effects;
     private final TimeSource time;
     private final long snapshotCount;
@@ -174,6 +175,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             SnapshotMeta snapshot) {
         this.machine = machine;
         this.proposals = proposer.requests();
+        this.memoryAlarm = new MemoryAlarm(machine, proposer, time);
         this.effects = effects;
         this.time = time;
         this.snapshotCount = config.snapshotCount();
@@ -227,6 +229,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             var alarmsBefore = machine.alarms().list();
             var membersBefore = machine.members().now();
             long began = time.nanos();
+            long growthsBefore = machine.growths();
             var applied = machine.apply(entry, began, time.unixNanos());
             appliedIndex = entry.index();
             appliedTerm = entry.term();
@@ -254,6 +257,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 membershipLogger.changed(membersBefore, machine.members().now());
             }
             conclude(applied);
+            if (machine.growths() != growthsBefore) {
+                memoryAlarm.grew();
+            }
         }
         var last = entries.getLast();
         effects.applied(last.index());

@@ -403,6 +403,10 @@ public final class Engine implements RaftReceiver {
         return backgroundTasks.leaderLoss();
     }
 
+    public long growthRefusals() {
+        return proposer.growth().refusals();
+    }
+
     public int proposalsWaiting() {
         return proposer.requests().size();
     }

@@ -35,6 +35,7 @@ public final class Proposer {
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
     private final BooleanSupplier isBehind;
+    private final GrowthAdmission growth;
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
@@ -55,6 +56,11 @@ public final class Proposer {
         this.machine = machine;
         this.raft = raft;
         this.isBehind = isBehind;
+        this.growth = new GrowthAdmission(machine, time);
+    }
+
+    public GrowthAdmission growth() {
+        return growth;
     }
 
     /// Who waits for a request.
@@ -110,7 +116,8 @@ public final class Proposer {
             callback.refused(Refusal.NO_SPACE);
             return;
         }
-        if (isBehind.getAsBoolean()) {
+        // An alarm is what stops the writes that keep a member behind.
+        if (!complete.hasAlarm() && isBehind.getAsBoolean()) {
             callback.refused(Refusal.TOO_MANY_REQUESTS);
             return;
         }
@@ -118,7 +125,13 @@ public final class Proposer {
             callback.refused(Refusal.REQUEST_TOO_LARGE);
             return;
         }
-        submit(id, complete.toByteArray(), inTerm, callback);
+        long growthBytes = machine.memory().growth(complete);
+        var noMemory = growth.reserve(growthBytes);
+        if (noMemory != null) {
+            callback.refused(noMemory);
+            return;
+        }
+        submit(id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.

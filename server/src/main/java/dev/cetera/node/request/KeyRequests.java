@@ -28,9 +28,10 @@ import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.spi.NodeMetrics;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/// Handles key-value reads and writes. Thread-safe: stateless.
+/// Handles key-value reads and writes. Thread-safe.
 final class KeyRequests {
     /// Lists of more keys than this are read by a worker. The caller's thread may be an event loop, on which
     /// heartbeats run too, and a value may have megabytes; the way to a worker costs about as much as reading so
@@ -43,6 +44,9 @@ final class KeyRequests {
     /// As a quarter of the heap can hold: the rest is for all else, and for the next deletion.
     private static final long MOST_DELETED = Runtime.getRuntime().maxMemory() / 4 / DELETED_KEY_BYTES;
 
+    /// A delete of less than this fraction of the limit is not counted with concurrent ones.
+    private static final long SMALL_DELETE_DIVISOR = 4096;
+
     private final StateMachine machine;
     private final Store store;
     private final RaftRequests requests;
@@ -51,6 +55,9 @@ final class KeyRequests {
     private final NodeMetrics nodeMetrics;
     private final SlowRequestLogger slowRequests;
     private final long mostDeleted;
+
+    /// The keys of large deletes that are proposed and not yet applied. Together they stay within `mostDeleted`.
+    private final AtomicLong deleting = new AtomicLong();
 
     /// As below, with what the heap allows.
     KeyRequests(
@@ -267,8 +274,15 @@ final class KeyRequests {
             long deleted,
             Class<T> type,
             Callback<T> callback) {
-        if (deleted <= mostDeleted) {
+        if (deleted <= mostDeleted / SMALL_DELETE_DIVISOR) {
             requests.propose(authorizer, request, type, callback);
+        } else if (deleted <= mostDeleted) {
+            var releasing = Callback.after(() -> deleting.addAndGet(-deleted), callback);
+            if (deleting.addAndGet(deleted) <= mostDeleted) {
+                requests.propose(authorizer, request, type, releasing);
+            } else {
+                releasing.refused(Refusal.TOO_MANY_REQUESTS);
+            }
         } else {
             // Who may not delete them is told that, and not how many there are.
             requests.enter(

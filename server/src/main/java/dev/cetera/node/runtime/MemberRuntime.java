@@ -1,5 +1,6 @@
 package dev.cetera.node.runtime;
 
+import dev.cetera.apply.StateMemory;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
@@ -155,6 +156,15 @@ public final class MemberRuntime implements AutoCloseable {
     /// The keys and their history, for watchers.
     public Store store() {
         return store;
+    }
+
+    public StateMemory stateMemory() {
+        return engine.machine().memory();
+    }
+
+    /// Returns the number of proposals that were refused to keep [#stateMemory] within its limit.
+    public long growthRefusals() {
+        return engine.growthRefusals();
     }
 
     /// Figures that are asked for instead of told.

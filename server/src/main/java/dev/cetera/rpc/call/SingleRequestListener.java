@@ -3,6 +3,8 @@ package dev.cetera.rpc.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.cetera.api.Refusal;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.rpc.CallMemory;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.Metadata;
@@ -26,6 +28,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
 
     public final ServerCall<InputStream, A> call;
     final @Nullable ChunkedResponseSink outlet;
+    final CallMemory memory;
     private final Parser<Q> parser;
     private final int limit;
     private final AtomicInteger unsent = new AtomicInteger();
@@ -39,6 +42,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     public SingleRequestListener(ServerCall<InputStream, A> call, Parser<Q> parser, int limit) {
         this.call = call;
         this.outlet = ChunkedResponseSink.of(call);
+        this.memory = CallMemory.of(call);
         this.parser = parser;
         this.limit = limit;
     }
@@ -56,7 +60,13 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
             return;
         }
         try {
-            request = RequestParser.read(message, limit);
+            var bytes = RequestParser.read(message, limit);
+            long messages = bytes.length > LEAST_BYTES ? RequestParser.countMessages(bytes, parser) : 0;
+            if (memory.admit(bytes.length + ClientMemory.MESSAGE_BYTES * messages)) {
+                request = bytes;
+            } else {
+                refuse(Refusal.TOO_MANY_REQUESTS.status());
+            }
         } catch (StatusException unreadable) {
             refuse(unreadable.getStatus());
         }
@@ -90,6 +100,10 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
         var complete = request;
         request = null; // not needed while the answer is under way
         if (complete == null || call.isCancelled()) {
+            return;
+        }
+        if (!memory.pin()) {
+            refuse();
             return;
         }
         Q parsed;
@@ -126,6 +140,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
 
     @Override
     public void onCancel() {
+        request = null;
         unsent(0);
     }
 

@@ -63,10 +63,25 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         @Override
         public void begin(Q parsed) {
-            operation.start(
-                    node.as(CallerContext.of(call)),
-                    parsed,
-                    LoggingCallback.of(call, parsed, node.slowCallNanos(), this));
+            if (!memory.detach()) {
+                refuse();
+                return;
+            }
+            try {
+                operation.start(
+                        node.as(CallerContext.of(call)),
+                        parsed,
+                        LoggingCallback.of(call, parsed, node.slowCallNanos(), this));
+            } catch (RuntimeException broken) {
+                memory.release();
+                throw broken;
+            }
+        }
+
+        @Override
+        public void refused(Refusal why) {
+            memory.release();
+            super.refused(why);
         }
 
         @Override
@@ -93,6 +108,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         @Override
         public void done(A value) {
+            memory.release();
             var rest = value instanceof RangeEncoder reply ? reply.rest() : null;
             if (rest != null) {
                 sendLong((RangeEncoder) value, rest);
@@ -108,6 +124,10 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             int size = size(value);
             if (isTooLong(value, size) && outlet instanceof DirectConnection && stream != 0) {
                 sendHeld(value, size, outlet);
+                return;
+            }
+            if (size > LEAST_BYTES && value instanceof RangeEncoder && outlet.isOverloaded()) {
+                refused(Refusal.TOO_MANY_REQUESTS);
                 return;
             }
             unsent(size);

@@ -1,6 +1,8 @@
 package dev.cetera.rpc.interceptor;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.rpc.ByteArrayMessage;
+import dev.cetera.rpc.CallMemory;
 import dev.cetera.rpc.RequestParser;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -40,11 +42,13 @@ public final class RequestParsingGuard implements ServerInterceptor {
     /// Parses each request before passing it to the service. Confined to the call's event loop.
     private final class ParsingListener<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
+        private final CallMemory memory;
         private boolean refused;
 
         ParsingListener(ServerCall.Listener<Q> listener, ServerCall<Q, ?> call) {
             super(listener);
             this.call = call;
+            this.memory = CallMemory.of(call);
         }
 
         @Override
@@ -54,7 +58,12 @@ public final class RequestParsingGuard implements ServerInterceptor {
                 return;
             }
             try {
-                super.onMessage((Q) new ByteArrayMessage(RequestParser.read((InputStream) message, limit)));
+                var bytes = RequestParser.read((InputStream) message, limit);
+                if (memory.admit(bytes.length)) {
+                    super.onMessage((Q) new ByteArrayMessage(bytes));
+                } else {
+                    refuse(Refusal.TOO_MANY_REQUESTS.status());
+                }
             } catch (StatusException tooLarge) {
                 refuse(tooLarge.getStatus());
             } catch (StatusRuntimeException unreadable) {
@@ -70,8 +79,13 @@ public final class RequestParsingGuard implements ServerInterceptor {
 
         @Override
         public void onHalfClose() {
-            if (!refused) {
+            if (refused) {
+                return;
+            }
+            if (memory.pin()) {
                 super.onHalfClose();
+            } else {
+                refuse(Refusal.TOO_MANY_REQUESTS.status());
             }
         }
     }

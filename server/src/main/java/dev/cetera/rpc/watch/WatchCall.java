@@ -32,6 +32,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private static final String DENIED =
             "rpc error: code = PermissionDenied desc = " + Refusal.PERMISSION_DENIED.text();
 
+    private static final String TOO_MANY =
+            "rpc error: code = ResourceExhausted desc = etcdserver: too many watchers; cancel some, or raise -Xmx";
+
     /// Whether a call ends when the cluster loses its leader.
     enum Leader {
         NEEDED,
@@ -57,7 +60,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         this.limits = limits;
         this.watching = watching;
         this.leader = leader;
-        this.way = WatchSender.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay());
+        this.way = WatchSender.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay(), watching.memory());
     }
 
     /// Called on the event loop, before anybody else has the call.
@@ -115,11 +118,13 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private void create(WatchCreateRequest request, Caller known) {
         var spec = spec(request);
         command((hub, open) -> {
-            if (mayWatch(known, spec.range())) {
+            if (!mayWatch(known, spec.range())) {
+                hub.refuse(open, DENIED);
+            } else if (!watching.memory().admits(open, spec)) {
+                hub.refuse(open, TOO_MANY);
+            } else {
                 caller = known;
                 hub.create(open, spec);
-            } else {
-                hub.refuse(open, DENIED);
             }
         });
     }
@@ -214,7 +219,19 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
     @Override
     public boolean ready() {
-        return !ended && way.isReady();
+        if (ended || !way.isReady()) {
+            return false;
+        }
+        if (watching.memory().isFull()) {
+            watching.throttle(this);
+            return false;
+        }
+        return true;
+    }
+
+    /// See [WatchSender#evictIfStalled].
+    void evictIfStalled() {
+        way.evictIfStalled();
     }
 
     @Override

@@ -78,6 +78,7 @@ public final class WatchDispatcher {
     private final Runnable wake;
     private final WatchCounters counters = new WatchCounters();
     private final AtomicLong onTheWay = new AtomicLong();
+    private final WatchMemory memory;
     private final Queue<Command> inbox = new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
 
@@ -95,6 +96,9 @@ public final class WatchDispatcher {
     private final Set<WatchCall> calls = new LinkedHashSet<>();
     /// Those that were given something to send in this turn.
     private final List<WatchCall> toFlush = new ArrayList<>();
+    /// Calls that were sent nothing because unread events filled their budget.
+    private final Set<WatchCall> throttled = new LinkedHashSet<>();
+
     private int pagesOut;
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
@@ -118,6 +122,7 @@ public final class WatchDispatcher {
         this.time = around.time();
         this.past = around.past();
         this.wake = around.wake();
+        this.memory = new WatchMemory(Runtime.getRuntime().maxMemory(), counters, time);
         this.hub = new WatchHub(ring, store, limits, counters);
         this.headers = new WatchHeaders(member);
         this.nextTickNanos = time.nanos();
@@ -145,6 +150,10 @@ public final class WatchDispatcher {
     public void restart(long revision) {
         ring.restart(revision);
         wake.run();
+    }
+
+    public WatchMemory memory() {
+        return memory;
     }
 
     public WatchCounters counters() {
@@ -203,6 +212,12 @@ public final class WatchDispatcher {
 
     void forget(WatchCall call) {
         calls.remove(call);
+        throttled.remove(call);
+    }
+
+    /// Tells the call that it is ready as soon as unread events fit their budget again.
+    void throttle(WatchCall call) {
+        throttled.add(call);
     }
 
     /// At the end of the turn.
@@ -235,6 +250,14 @@ public final class WatchDispatcher {
             nextTickNanos = now + TICK_NANOS;
             hub.tick(now);
             checkLeader(now);
+            if (memory.isFull()) {
+                calls.forEach(WatchCall::evictIfStalled);
+            }
+        }
+        if (!throttled.isEmpty() && !memory.isFull()) {
+            throttled.forEach(WatchCall::onReady);
+            throttled.clear();
+            worked = true;
         }
         toFlush.forEach(WatchCall::flush);
         toFlush.clear();

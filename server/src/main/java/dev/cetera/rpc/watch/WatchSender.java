@@ -27,6 +27,10 @@ sealed interface WatchSender {
     /// The call ends, from whichever side: what waits here for its client is let go.
     void drop();
 
+    /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not taken a
+    /// response for ten such ticks.
+    default void evictIfStalled() {}
+
     /// Ends the call behind all that has left here.
     void close(Status status);
 
@@ -35,10 +39,11 @@ sealed interface WatchSender {
     /// @param room     for bytes that the client has not taken yet; when they are as many, there is none
     /// @param ready    told when there is room again
     /// @param onTheWay what all clients together have not taken yet, in bytes; counted here
-    static WatchSender of(ServerCall<?, WatchMessage> call, int room, Runnable ready, AtomicLong onTheWay) {
+    static WatchSender of(
+            ServerCall<?, WatchMessage> call, int room, Runnable ready, AtomicLong onTheWay, WatchMemory memory) {
         if (ChunkedResponseSink.of(call) instanceof DirectConnection directConnection
                 && directConnection.beginning() != 0) {
-            return new Batched(call, directConnection, room, MetricsInterceptor.sent(call), ready, onTheWay);
+            return new Batched(call, directConnection, room, MetricsInterceptor.sent(call), ready, onTheWay, memory);
         }
         call.setOnReadyThreshold(room);
         return new Unbatched(call, room, onTheWay);
@@ -116,6 +121,8 @@ sealed interface WatchSender {
         /// doesn't read could have small answers on their way by the thousand.
         private static final int PASS_BYTES = 512;
 
+        private static final int MAX_STALLED_TICKS = 10;
+
         private final ServerCall<?, WatchMessage> call;
         private final DirectConnection directConnection;
         private final int stream;
@@ -126,6 +133,8 @@ sealed interface WatchSender {
         /// Gathered, or on its way to the client. Grows here, falls on the event loop.
         private final AtomicInteger unsent = new AtomicInteger();
 
+        private final WatchMemory memory;
+        private final AtomicInteger stalledTicks = new AtomicInteger();
         private final MessageFramer gathered = new MessageFramer();
 
         private Batched(
@@ -134,7 +143,9 @@ sealed interface WatchSender {
                 int room,
                 Counter sent,
                 Runnable ready,
-                AtomicLong onTheWay) {
+                AtomicLong onTheWay,
+                WatchMemory memory) {
+            this.memory = memory;
             this.call = call;
             this.directConnection = directConnection;
             this.stream = directConnection.beginning();
@@ -170,7 +181,21 @@ sealed interface WatchSender {
             int length = gathered.size();
             if (length > 0) {
                 onTheWay.addAndGet(PASS_BYTES + length);
-                directConnection.pass(stream, gathered.take(), () -> gone(length));
+                var frames = gathered.take();
+                memory.sending(frames);
+                directConnection.pass(stream, frames, () -> {
+                    memory.sent(frames);
+                    stalledTicks.set(0);
+                    gone(length);
+                });
+            }
+        }
+
+        @Override
+        public void evictIfStalled() {
+            if (unsent.get() > 0 && stalledTicks.incrementAndGet() == MAX_STALLED_TICKS) {
+                memory.evicted();
+                directConnection.abort(stream);
             }
         }
 

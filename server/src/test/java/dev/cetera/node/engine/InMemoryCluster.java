@@ -24,6 +24,7 @@ import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.node.spi.NodeLimits;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
@@ -72,6 +73,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
         final List<Long> restartedAt = new ArrayList<>();
         LogLimits logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10);
+        NodeLimits sizes = NodeLimits.DEFAULTS;
         WalOptions walOptions = new WalOptions(20_000);
 
         /// Loops that don't turn.
@@ -128,6 +130,7 @@ public final class InMemoryCluster implements AutoCloseable {
                     NodeEnvironment.of(time, new Wire(this), peerClient, 1, fatal::add)
                             .withWalOptions(walOptions)
                             .withLogLimits(logLimits)
+                            .withSizes(sizes)
                             .withTokens(new SimpleTokenProvider(Long.MAX_VALUE / 4, time::nanos, new Random(1)))
                             .withContinueSoon(() -> compactionDue = true)
                             .withPublished(() -> published++)

@@ -48,6 +48,11 @@ final class WatchSenderTest {
         }
 
         @Override
+        public void abort(int stream) {
+            throw new IllegalStateException("the events fit their budget");
+        }
+
+        @Override
         public void after(Runnable what) {
             what.run();
         }

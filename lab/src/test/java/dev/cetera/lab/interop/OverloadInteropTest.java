@@ -1,0 +1,231 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.PutResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.RawConnection;
+import dev.cetera.testkit.Evidence;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Members with a small heap refuse what they cannot hold, and keep running.
+@Tag("interop")
+class OverloadInteropTest {
+    private static final ByteString MEGABYTE = UnsafeByteOperations.unsafeWrap(new byte[1_000_000]);
+    private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private final Program program = Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
+
+    private Cluster start(int size) throws Exception {
+        return evidence.closing(Cluster.of(evidence.directory(), size)).start(Collections.nCopies(size, program));
+    }
+
+    private static Status put(RawConnection connection, ByteString key, ByteString value) {
+        try {
+            var _ = connection
+                    .kv(Cluster.PATIENCE)
+                    .put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+            return Status.OK;
+        } catch (StatusRuntimeException refused) {
+            return refused.getStatus();
+        }
+    }
+
+    private static long refusals(Member member, String budget) throws Exception {
+        var prefix = "cetera_memory_budget_refusals_total{budget=\"" + budget + "\"} ";
+        return member.get("/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .mapToLong(line -> Long.parseLong(line.substring(prefix.length())))
+                .sum();
+    }
+
+    @Test
+    void manyLargeRequestsAreRefused() throws Exception {
+        var cluster = start(1);
+        var member = cluster.member(0);
+        var request = PutRequest.newBuilder().setKey(KEY).setValue(MEGABYTE).build();
+        var puts = new ArrayList<Future<PutResponse>>();
+        var stubs = new ArrayList<KVGrpc.KVFutureStub>();
+        for (int i = 0; i < 10; i++) {
+            var kv = KVGrpc.newFutureStub(
+                    evidence.closing(new RawConnection(member)).channel());
+            stubs.add(kv);
+            for (int j = 0; j < 30; j++) {
+                puts.add(kv.put(request));
+            }
+        }
+        for (var put : puts) {
+            try {
+                var _ = put.get(60, TimeUnit.SECONDS);
+            } catch (ExecutionException refused) {
+                assertThat(Status.fromThrowable(refused).getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
+            }
+        }
+
+        var reads = new ArrayList<Future<RangeResponse>>();
+        for (var kv : stubs) {
+            for (int j = 0; j < 30; j++) {
+                reads.add(kv.range(RangeRequest.newBuilder().setKey(KEY).build()));
+            }
+        }
+        for (var read : reads) {
+            try {
+                assertThat(read.get(60, TimeUnit.SECONDS).getKvs(0).getValue().size())
+                        .isEqualTo(MEGABYTE.size());
+            } catch (ExecutionException refused) {
+                assertThat(Status.fromThrowable(refused).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            }
+        }
+
+        var endpoint = URI.create(member.endpoint());
+        var half = ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1400000\r\n\r\n{\"value\":\""
+                        + "A".repeat(700_000))
+                .getBytes(StandardCharsets.US_ASCII);
+        for (int i = 0; i < 150; i++) {
+            evidence.closing(new Socket(endpoint.getHost(), endpoint.getPort()))
+                    .getOutputStream()
+                    .write(half);
+        }
+        cluster.eventually(
+                "a large put succeeds",
+                () -> put(cluster.direct(member), KEY, MEGABYTE).isOk());
+        assertThat(refusals(member, "requests")).isPositive();
+        assertThat(member.logFrom(0)).contains("refused a request for lack of memory: requests in progress");
+    }
+
+    private static ClientCall<WatchRequest, WatchResponse> watch(
+            RawConnection connection, BlockingQueue<WatchResponse> responses, int wanted) {
+        var call = connection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        responses.add(response);
+                    }
+                },
+                new Metadata());
+        call.request(wanted);
+        return call;
+    }
+
+    private static WatchRequest create(ByteString key, long revision) {
+        return WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision))
+                .build();
+    }
+
+    @Test
+    void watchersAndUnreadEventsAreLimited() throws Exception {
+        var cluster = start(1);
+        var member = cluster.member(0);
+        var connection = cluster.direct(member);
+        var responses = new LinkedBlockingQueue<WatchResponse>();
+        var stream = watch(connection, responses, 100);
+        var reasons = new ArrayList<String>();
+        for (int i = 0; i < 8; i++) {
+            stream.sendMessage(create(ByteString.copyFromUtf8("" + i).concat(MEGABYTE), 0));
+            cluster.eventually("the watch is answered", () -> !responses.isEmpty());
+            reasons.add(responses.remove().getCancelReason());
+        }
+        assertThat(reasons.getFirst()).isEmpty();
+        assertThat(reasons.getLast()).contains("ResourceExhausted", "too many watchers");
+
+        for (int i = 0; i < 24; i++) {
+            cluster.eventually(
+                    "a put succeeds", () -> put(connection, KEY, MEGABYTE).isOk());
+        }
+        var deaf = evidence.closing(new RawConnection(member));
+        for (int i = 0; i < 150; i++) {
+            watch(deaf, new LinkedBlockingQueue<>(), 1).sendMessage(create(KEY, 1));
+        }
+        cluster.eventually("streams are reset", () -> refusals(member, "events") > 0);
+        deaf.close();
+        stream.sendMessage(create(KEY, 25));
+        cluster.eventually(
+                "a watcher catches up", () -> responses.stream().anyMatch(each -> each.getEventsCount() > 0));
+    }
+
+    @Test
+    void aClusterAtTheKeyLimitRestartsInstallsASnapshotAndRecovers() throws Exception {
+        var cluster = start(3);
+        var leader = cluster.leader();
+        var writer = cluster.direct(cluster.others(leader).getFirst());
+        var lagging = cluster.others(leader).getLast();
+        var large = ByteString.copyFromUtf8("large/");
+        var keys = new ArrayList<ByteString>();
+        cluster.eventually("keys are refused", () -> {
+            var key = large.concat(ByteString.copyFromUtf8("" + keys.size())).concat(MEGABYTE);
+            var status = put(writer, key, KEY);
+            if (status.isOk()) {
+                keys.add(key);
+            }
+            return Refusal.NO_MEMORY.text().equals(status.getDescription());
+        });
+        var _ = cluster.awaitSame();
+
+        lagging.kill();
+        for (int i = 0; i < 40; i++) {
+            cluster.eventually(
+                    "a value is written", () -> put(writer, KEY, MEGABYTE).isOk());
+        }
+        long logged = lagging.logLength();
+        lagging.start(program);
+        var _ = cluster.awaitSame();
+        assertThat(lagging.logFrom(logged)).contains("finished applying incoming snapshot");
+
+        var kv = cluster.direct(lagging).kv(Cluster.PATIENCE);
+        var end = ByteString.copyFromUtf8("large0");
+        assertThat(kv.range(RangeRequest.newBuilder().setKey(keys.getLast()).build())
+                        .getCount())
+                .isOne();
+        var deleted = kv.deleteRange(
+                DeleteRangeRequest.newBuilder().setKey(large).setRangeEnd(end).build());
+        assertThat(deleted.getDeleted()).isGreaterThanOrEqualTo(keys.size());
+        var compaction = CompactionRequest.newBuilder()
+                .setRevision(deleted.getHeader().getRevision())
+                .build();
+        var _ = kv.compact(compaction);
+        cluster.eventually(
+                "keys are accepted again",
+                () -> put(writer, large.concat(MEGABYTE), KEY).isOk());
+        assertThat(cluster.running()).hasSize(3);
+    }
+}

@@ -1,0 +1,90 @@
+package dev.cetera.http.json;
+
+import dev.cetera.heap.HeapSize;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.memory.Reservation;
+import dev.cetera.rpc.CallKind;
+import dev.cetera.rpc.CallMemory;
+import io.grpc.CallOptions;
+import io.netty.handler.codec.http.HttpHeaders;
+
+/// The reservations of one gateway call, which come from the same budgets as those of gRPC calls. Confined to the event
+/// loop.
+final class GatewayMemory {
+    /// The buffered bytes that a streaming call needs no reservation for, so that lease renewals are never refused.
+    private static final long FREE_STREAM_BYTES = 2 << 10;
+
+    private final CallKind kind;
+    private final MemoryBudget budget;
+    private final MemoryBudget.Account requests;
+    private final MemoryBudget.Account streams;
+
+    /// Covers the call itself, and its request if it has a single one.
+    private final Reservation own;
+
+    /// Covers the buffered JSON; the same as `own` unless the call is streaming.
+    private final Reservation messages;
+
+    private long baseBytes;
+
+    /// @param onEviction see [MemoryBudget.Account#reserve]
+    GatewayMemory(ClientMemory memory, Route<?> route, Runnable onEviction) {
+        kind = CallKind.of(route.method().getFullMethodName());
+        budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
+        requests = memory.requests().open();
+        streams = memory.streams().open();
+        own = (kind == CallKind.SHORT ? requests : streams).reserve(onEviction);
+        messages = kind == CallKind.STREAMING ? requests.reserve(onEviction) : own;
+    }
+
+    /// Accounts for the call and for a body of the announced length. Returns false if the call must be refused.
+    boolean open(HttpHeaders headers, long contentLength) {
+        baseBytes = kind == CallKind.SHORT ? ClientMemory.CALL_BYTES : ClientMemory.STREAM_BYTES;
+        for (var header : headers) {
+            baseBytes += ClientMemory.HEADER_BYTES
+                    + header.getKey().length()
+                    + header.getValue().length();
+        }
+        if (kind == CallKind.STREAMING) {
+            return own.pin() && own.growTo(baseBytes);
+        }
+        // The buffer grows by doubling.
+        long buffer = 2 * Long.highestOneBit(Math.min(contentLength, Integer.MAX_VALUE));
+        return own.growTo(baseBytes + budget.advance(HeapSize.ofArray(buffer)));
+    }
+
+    void received(int bytes) {
+        messages.received(bytes);
+    }
+
+    /// Accounts for the bytes that are buffered now. Returns false if the call must be refused.
+    boolean hold(long bytes) {
+        if (kind != CallKind.STREAMING) {
+            return own.growTo(baseBytes + HeapSize.ofArray(bytes));
+        }
+        long needed = Math.max(0, HeapSize.ofArray(bytes) - FREE_STREAM_BYTES);
+        messages.shrinkTo(needed);
+        return messages.growTo(needed);
+    }
+
+    /// Replaces the JSON of a single request by the parsed message. Returns false if the call was evicted.
+    boolean complete(int messageBytes) {
+        own.shrinkTo(baseBytes + HeapSize.ofArray(messageBytes));
+        return own.pin();
+    }
+
+    CallOptions options() {
+        return kind == CallKind.STREAMING
+                ? CallOptions.DEFAULT
+                : CallOptions.DEFAULT.withOption(CallMemory.OPTION, own);
+    }
+
+    /// Idempotent.
+    void close() {
+        own.close();
+        messages.close();
+        requests.close();
+        streams.close();
+    }
+}

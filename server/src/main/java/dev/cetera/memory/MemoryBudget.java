@@ -1,0 +1,158 @@
+package dev.cetera.memory;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/// A byte limit that the calls of many connections share. Three rules keep one client from starving the others:
+///
+/// - A connection may hold half of the budget.
+/// - Large reservations leave the last quarter to small ones.
+/// - When memory runs short, reservations that have waited for their client for a second are evicted.
+///
+/// While less than a quarter is in use, one reservation may exceed the first two limits, so that a small heap can still
+/// receive the largest request.
+///
+/// Thread-safe. Each [Account] has its own lock, and no thread holds two of them.
+public final class MemoryBudget {
+    /// The largest reservation that may use the last quarter.
+    static final long SMALL_BYTES = 16 << 10;
+
+    static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /// The minimum interval between two searches for stalled reservations, which visit all of them.
+    private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final long limitBytes;
+    private final LongSupplier nanos;
+    private final RefusalLog refusals;
+    private final AtomicLong used = new AtomicLong();
+    private final AtomicLong nextSearchNanos;
+    private final Set<Account> accounts = ConcurrentHashMap.newKeySet();
+
+    public MemoryBudget(long limitBytes, LongSupplier nanos, RefusalLog refusals) {
+        this.limitBytes = limitBytes;
+        this.nanos = nanos;
+        this.refusals = refusals;
+        this.nextSearchNanos = new AtomicLong(nanos.getAsLong());
+    }
+
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    public long usedBytes() {
+        return used.get();
+    }
+
+    /// Returns the number of refused and evicted reservations.
+    public long refusals() {
+        return refusals.count();
+    }
+
+    /// Returns how much to reserve for a message whose length is only announced. Reserving in advance lets an admitted
+    /// request complete; the cap keeps a false length from taking the whole budget.
+    public long advance(long announcedBytes) {
+        return Math.min(announcedBytes, limitBytes / 4);
+    }
+
+    /// Opens the account of one connection.
+    public Account open() {
+        var account = new Account();
+        accounts.add(account);
+        return account;
+    }
+
+    long now() {
+        return nanos.getAsLong();
+    }
+
+    void refused() {
+        refusals.refused(used.get(), limitBytes);
+    }
+
+    void evictStalled() {
+        long now = now();
+        long next = nextSearchNanos.get();
+        if (now - next >= 0 && nextSearchNanos.compareAndSet(next, now + SEARCH_INTERVAL_NANOS)) {
+            accounts.forEach(account -> account.evictStalled(now));
+        }
+    }
+
+    /// One connection's share of the budget. Guarded by its own lock, which also guards its reservations.
+    public final class Account implements AutoCloseable {
+        @GuardedBy("this")
+        private final Set<Reservation> evictable = new HashSet<>();
+
+        @GuardedBy("this")
+        private long bytes;
+
+        private Account() {}
+
+        /// Returns an empty reservation.
+        ///
+        /// @param onEviction fails the call; runs at most once, on any thread, and must not block
+        public Reservation reserve(Runnable onEviction) {
+            return new Reservation(MemoryBudget.this, this, onEviction);
+        }
+
+        /// Changes the size of a reservation, and returns false if the new size does not fit.
+        synchronized boolean resize(long from, long to) {
+            long change = to - from;
+            long total = used.addAndGet(change);
+            if (change > 0 && !fits(to, bytes + change, total)) {
+                used.addAndGet(-change);
+                return false;
+            }
+            bytes += change;
+            return true;
+        }
+
+        private boolean fits(long reservation, long account, long total) {
+            long quarter = limitBytes / 4;
+            if (total > limitBytes) {
+                return false;
+            }
+            if (total - reservation < quarter) {
+                return true;
+            }
+            return account <= 2 * quarter && (reservation <= SMALL_BYTES || total <= 3 * quarter);
+        }
+
+        synchronized void track(Reservation reservation) {
+            evictable.add(reservation);
+        }
+
+        synchronized void untrack(Reservation reservation) {
+            evictable.remove(reservation);
+        }
+
+        private void evictStalled(long now) {
+            var evicted = new ArrayList<Reservation>();
+            synchronized (this) {
+                for (var all = evictable.iterator(); all.hasNext(); ) {
+                    var reservation = all.next();
+                    if (reservation.evictIfStalled(now)) {
+                        all.remove();
+                        evicted.add(reservation);
+                    }
+                }
+            }
+            for (var reservation : evicted) {
+                refused();
+                reservation.notifyEviction();
+            }
+        }
+
+        /// Excludes the account from eviction. Its reservations are released by their owners.
+        @Override
+        public void close() {
+            accounts.remove(this);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package dev.cetera.memory;
+
+import dev.cetera.logs.Log;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/// Counts the refusals of one memory limit and logs at most one of them in ten seconds, because clients can cause any
+/// number. Thread-safe.
+public final class RefusalLog {
+    private static final Log LOG = Log.of("etcdserver");
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final String subject;
+    private final String remedy;
+    private final LongSupplier nanos;
+    private final AtomicLong count = new AtomicLong();
+    private final AtomicLong nextLineNanos;
+
+    /// @param subject what uses the memory
+    /// @param remedy what an operator can do besides enlarging the heap
+    public RefusalLog(String subject, String remedy, LongSupplier nanos) {
+        this.subject = subject;
+        this.remedy = remedy;
+        this.nanos = nanos;
+        this.nextLineNanos = new AtomicLong(nanos.getAsLong());
+    }
+
+    public void refused(long usedBytes, long limitBytes) {
+        long total = count.incrementAndGet();
+        long now = nanos.getAsLong();
+        long next = nextLineNanos.get();
+        if (now - next >= 0 && nextLineNanos.compareAndSet(next, now + INTERVAL_NANOS)) {
+            LOG.warning("refused a request for lack of memory: " + subject + " use " + usedBytes + " of " + limitBytes
+                    + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
+        }
+    }
+
+    public long count() {
+        return count.get();
+    }
+}

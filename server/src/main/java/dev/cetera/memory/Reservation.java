@@ -1,0 +1,167 @@
+package dev.cetera.memory;
+
+/// The part of a [MemoryBudget] that one call holds.
+///
+/// The transport owns a reservation while the request arrives or is queued, and it can be evicted during that time. A
+/// service that starts the request [detaches][#detach] the reservation and releases it when the work has ended, because
+/// the request stays in memory even if its client cancels the call.
+///
+/// Guarded by the lock of its account.
+public final class Reservation {
+    /// The bytes that count as progress, so that a client cannot keep a reservation by sending single bytes.
+    private static final long PROGRESS_BYTES = 16 << 10;
+
+    private enum State {
+        EVICTABLE,
+        PINNED,
+        DETACHED,
+        RELEASED
+    }
+
+    private final MemoryBudget budget;
+    private final MemoryBudget.Account account;
+    private final Runnable onEviction;
+    private State state = State.EVICTABLE;
+    private long bytes;
+    private long progressNanos;
+    private long bytesSinceProgress;
+
+    Reservation(MemoryBudget budget, MemoryBudget.Account account, Runnable onEviction) {
+        this.budget = budget;
+        this.account = account;
+        this.onEviction = onEviction;
+    }
+
+    /// Grows the reservation to at least `size` bytes, evicting stalled ones if necessary. Returns false if the call
+    /// must be refused.
+    public boolean growTo(long size) {
+        if (tryGrowTo(size)) {
+            return true;
+        }
+        if (isReleased()) {
+            return false;
+        }
+        budget.evictStalled();
+        if (tryGrowTo(size)) {
+            return true;
+        }
+        budget.refused();
+        return false;
+    }
+
+    private boolean isReleased() {
+        synchronized (account) {
+            return state == State.RELEASED;
+        }
+    }
+
+    private boolean tryGrowTo(long size) {
+        synchronized (account) {
+            if (state == State.RELEASED) {
+                return false;
+            }
+            if (size <= bytes) {
+                return true;
+            }
+            if (!account.resize(bytes, size)) {
+                return false;
+            }
+            if (bytes == 0 && state == State.EVICTABLE) {
+                progress();
+                account.track(this);
+            }
+            bytes = size;
+            return true;
+        }
+    }
+
+    /// Shrinks the reservation to at most `size` bytes, which counts as progress. An empty one is never evicted.
+    public void shrinkTo(long size) {
+        synchronized (account) {
+            if (size < bytes) {
+                progress();
+                shrink(size);
+                if (size == 0) {
+                    account.untrack(this);
+                }
+            }
+        }
+    }
+
+    private void shrink(long size) {
+        boolean _ = account.resize(bytes, size);
+        bytes = size;
+    }
+
+    /// Records that more of the request has arrived.
+    public void received(long count) {
+        synchronized (account) {
+            bytesSinceProgress += count;
+            if (bytesSinceProgress >= PROGRESS_BYTES) {
+                progress();
+            }
+        }
+    }
+
+    private void progress() {
+        progressNanos = budget.now();
+        bytesSinceProgress = 0;
+    }
+
+    /// Protects the reservation from eviction; the transport still owns it. Returns false if it is already released.
+    public boolean pin() {
+        return advanceTo(State.PINNED);
+    }
+
+    /// Transfers the reservation to the caller, which must [#release] it. Returns false if it is already released.
+    public boolean detach() {
+        return advanceTo(State.DETACHED);
+    }
+
+    private boolean advanceTo(State next) {
+        synchronized (account) {
+            if (state == State.RELEASED) {
+                return false;
+            }
+            if (state != State.DETACHED) {
+                state = next;
+                account.untrack(this);
+            }
+            return true;
+        }
+    }
+
+    /// Releases the reservation on behalf of the transport, unless it is detached.
+    public void close() {
+        synchronized (account) {
+            if (state != State.DETACHED) {
+                release();
+            }
+        }
+    }
+
+    /// Returns the bytes to the budget. Idempotent.
+    public void release() {
+        synchronized (account) {
+            if (state != State.RELEASED) {
+                state = State.RELEASED;
+                account.untrack(this);
+                shrink(0);
+            }
+        }
+    }
+
+    /// Called by the account, under its lock.
+    boolean evictIfStalled(long nowNanos) {
+        if (nowNanos - progressNanos < MemoryBudget.STALL_NANOS) {
+            return false;
+        }
+        state = State.RELEASED;
+        shrink(0);
+        return true;
+    }
+
+    void notifyEviction() {
+        onEviction.run();
+    }
+}

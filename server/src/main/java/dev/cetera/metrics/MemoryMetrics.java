@@ -1,0 +1,28 @@
+package dev.cetera.metrics;
+
+import java.util.function.LongSupplier;
+
+/// Declares the metrics of the memory budgets, which etcd does not have. Thread-safe.
+public final class MemoryMetrics {
+    private static final String LABEL = "budget";
+
+    private final Registry registry;
+
+    MemoryMetrics(Registry registry) {
+        this.registry = registry;
+    }
+
+    /// Exports one budget. The suppliers must be cheap and thread-safe.
+    public void follow(String budget, long limitBytes, LongSupplier usedBytes, LongSupplier refusals) {
+        registry.gauge("cetera_memory_budget_limit_bytes", "Size of a memory budget.", LABEL, budget)
+                .set((double) limitBytes);
+        registry.gauge("cetera_memory_budget_used_bytes", "Estimated usage of a memory budget.", LABEL, budget)
+                .follow(() -> (double) usedBytes.getAsLong());
+        registry.counter(
+                "cetera_memory_budget_refusals_total",
+                "Requests that a memory budget refused or evicted.",
+                () -> (double) refusals.getAsLong(),
+                LABEL,
+                budget);
+    }
+}

@@ -1,0 +1,43 @@
+package dev.cetera.node.apply;
+
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.RefusalLog;
+import dev.cetera.node.raft.Proposer;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Raises the NOSPACE alarm when writes through other members grow the state far beyond this member's memory limit.
+///
+/// That happens when another member has a larger heap or is etcd. A member cannot refuse a committed entry, but the
+/// alarm is replicated, so all members refuse growth from the same entry on.
+///
+/// Confined to the "apply" loop.
+final class MemoryAlarm {
+    private final StateMachine machine;
+    private final Proposer proposer;
+    private final RefusalLog log;
+    private final AtomicBoolean raising = new AtomicBoolean();
+
+    MemoryAlarm(StateMachine machine, Proposer proposer, TimeSource time) {
+        this.machine = machine;
+        this.proposer = proposer;
+        this.log = new RefusalLog(
+                "keys, revisions, leases and users written through other members",
+                "raising the NOSPACE alarm; delete some, compact and disarm it",
+                time::nanos);
+    }
+
+    /// Called after each entry that added to the state. Deletes raise no alarm, although their tombstones use memory.
+    void grew() {
+        long used = machine.memory().usedBytes();
+        long limit = machine.memory().limitBytes();
+        if (used - limit > limit / 4
+                && machine.members().now().members().size() > 1
+                && !machine.alarms().raised(AlarmType.NOSPACE)
+                && raising.compareAndSet(false, true)) {
+            log.refused(used, limit);
+            proposer.raiseNoSpace(() -> raising.set(false));
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.apply.StateMachine;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.RefusalLog;
+import dev.cetera.node.Callback;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// Refuses proposals that would grow the key index, leases, users or roles beyond their share of the heap.
+///
+/// Growth that is proposed but not yet applied counts too. A member cannot see the proposals of the others, so each may
+/// have only its fraction of the free memory in flight. With equal heaps, the limit is then exceeded by at most one
+/// request per member.
+///
+/// Thread-safe.
+public final class GrowthAdmission {
+    private final StateMachine machine;
+    private final RefusalLog refusals;
+    private final AtomicLong inFlight = new AtomicLong();
+
+    GrowthAdmission(StateMachine machine, TimeSource time) {
+        this.machine = machine;
+        this.refusals = new RefusalLog("keys, revisions, leases and users", "delete some and compact", time::nanos);
+    }
+
+    /// Reserves `bytes` of growth. Returns null on success, and the refusal otherwise.
+    /// After a success, the proposal must use [#releasing].
+    @Nullable
+    Refusal reserve(long bytes) {
+        if (bytes == 0) {
+            return null;
+        }
+        // In this order, a proposal that is applied meanwhile counts twice instead of not at all.
+        long pending = inFlight.addAndGet(bytes);
+        long used = machine.memory().usedBytes();
+        long limit = machine.memory().limitBytes();
+        long free = limit - used;
+        int members = Math.max(1, machine.members().now().members().size());
+        if (bytes <= free && (pending == bytes || pending <= free / members)) {
+            return null;
+        }
+        release(bytes);
+        refusals.refused(used, limit);
+        return bytes > free ? Refusal.NO_MEMORY : Refusal.TOO_MANY_REQUESTS;
+    }
+
+    private void release(long bytes) {
+        inFlight.addAndGet(-bytes);
+    }
+
+    /// Returns a callback that releases `bytes` and then completes `callback`.
+    <T> Callback<T> releasing(long bytes, Callback<T> callback) {
+        return bytes == 0 ? callback : Callback.after(() -> release(bytes), callback);
+    }
+
+    public long refusals() {
+        return refusals.count();
+    }
+}

@@ -1,0 +1,92 @@
+package dev.cetera.rpc.watch;
+
+import dev.cetera.heap.HeapSize;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.memory.RefusalLog;
+import dev.cetera.rpc.DirectConnection.Frames;
+import dev.cetera.watch.WatchCounters;
+import dev.cetera.watch.WatchSpec;
+import dev.cetera.watch.WatchStream;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Bounds the memory of all watchers, and of the events that gRPC clients have not read yet. Thread-safe.
+public final class WatchMemory {
+    private final long watcherLimitBytes;
+    private final long eventLimitBytes;
+    private final WatchCounters counters;
+    private final RefusalLog watcherRefusals;
+    private final RefusalLog eventRefusals;
+    private final AtomicLong eventBytes = new AtomicLong();
+
+    /// The number of unsent responses that contain each large array, by identity. Streams share these arrays, so each
+    /// counts once.
+    private final ConcurrentHashMap<Object, Integer> references = new ConcurrentHashMap<>();
+
+    WatchMemory(long heapBytes, WatchCounters counters, TimeSource time) {
+        this.watcherLimitBytes = heapBytes / 16;
+        this.eventLimitBytes = heapBytes / 8;
+        this.counters = counters;
+        this.watcherRefusals = new RefusalLog("watchers", "create fewer", time::nanos);
+        this.eventRefusals = new RefusalLog("unread watch events", "find the clients that do not read", time::nanos);
+    }
+
+    /// Returns whether another watcher fits. One stream may use half of the limit.
+    boolean admits(WatchStream stream, WatchSpec spec) {
+        long used = counters.watcherBytes();
+        long bytes = spec.heapBytes();
+        if (used + bytes <= watcherLimitBytes && stream.watcherBytes() + bytes <= watcherLimitBytes / 2) {
+            return true;
+        }
+        watcherRefusals.refused(used, watcherLimitBytes);
+        return false;
+    }
+
+    /// Accounts for messages that are passed to a connection; [#sent] must follow.
+    void sending(Frames frames) {
+        long bytes = frames.bytes().length;
+        for (var array : frames.before()) {
+            bytes += references.merge(array, 1, Integer::sum) == 1 ? HeapSize.ofArray(array.length) : 0;
+        }
+        eventBytes.addAndGet(bytes);
+    }
+
+    void sent(Frames frames) {
+        long bytes = frames.bytes().length;
+        for (var array : frames.before()) {
+            var left = references.computeIfPresent(array, (_, count) -> count == 1 ? null : count - 1);
+            bytes += left == null ? HeapSize.ofArray(array.length) : 0;
+        }
+        eventBytes.addAndGet(-bytes);
+    }
+
+    /// Returns whether no stream may be sent more. Their watchers fall behind and catch up later.
+    boolean isFull() {
+        return eventBytes.get() > eventLimitBytes;
+    }
+
+    /// Records that a stream was reset to free its unread events.
+    void evicted() {
+        eventRefusals.refused(eventBytes.get(), eventLimitBytes);
+    }
+
+    public long watcherLimitBytes() {
+        return watcherLimitBytes;
+    }
+
+    public long watcherRefusals() {
+        return watcherRefusals.count();
+    }
+
+    public long eventLimitBytes() {
+        return eventLimitBytes;
+    }
+
+    public long eventBytes() {
+        return eventBytes.get();
+    }
+
+    public long evictions() {
+        return eventRefusals.count();
+    }
+}

@@ -1,0 +1,176 @@
+package dev.cetera.http2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.listener.TestServer;
+import dev.cetera.memory.Budgets;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.testkit.Await;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RequestAdmissionTest {
+    private static final int MIB = 1 << 20;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final TestServer server;
+    private final MemoryBudget requests;
+    private final FrameClient client;
+
+    RequestAdmissionTest() throws Exception {
+        server = new TestServer(new RpcLimits(4, 2 * MIB));
+        requests = server.memory().requests();
+        client = new FrameClient(server.address());
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        client.close();
+        server.close();
+    }
+
+    private static PutRequest put(int valueBytes) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("key"))
+                .setValue(ByteString.copyFrom(new byte[valueBytes]))
+                .build();
+    }
+
+    private Status.Code send(PutRequest request, String compression) {
+        try {
+            var _ = KVGrpc.newBlockingStub(server.channel())
+                    .withDeadlineAfter(PATIENCE)
+                    .withCompression(compression)
+                    .put(request);
+            return Status.Code.OK;
+        } catch (StatusRuntimeException refused) {
+            return refused.getStatus().getCode();
+        }
+    }
+
+    private void sendStartOfLargePut(int stream) throws Exception {
+        client.headers(stream, FrameClient.calling("KV/Put"), 0);
+        client.frame(Http2FrameTypes.DATA, 0, stream, Arrays.copyOf(FrameClient.data(put(1_000_000)), 1000));
+    }
+
+    private void expectRefusal(int stream) throws Exception {
+        var trailers = client.answer(stream).getLast().headers();
+        assertThat(trailers.getInt("grpc-status")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED.value());
+        assertThat(trailers.get("grpc-message")).hasToString(Refusal.TOO_MANY_REQUESTS.text());
+    }
+
+    private static void awaitEmpty(MemoryBudget budget) {
+        Await.await("the budget is unused", PATIENCE, () -> budget.usedBytes() == 0);
+    }
+
+    @Test
+    void aLargeRequestIsRefusedAtItsFirstFrameAndTheConnectionGoesOn() throws Exception {
+        var release = Budgets.leave(requests, MIB / 2);
+        sendStartOfLargePut(1);
+        expectRefusal(1);
+
+        client.frame(Http2FrameTypes.DATA, 0, 1, new byte[1000]);
+        client.call(3, FrameClient.calling("KV/Put"), put(10));
+        var frames = client.untilEnded(1);
+        assertThat(frames).allMatch(frame -> frame.stream() == 3);
+        assertThat(frames.getLast().headers().getInt("grpc-status")).isZero();
+        release.run();
+        awaitEmpty(requests);
+    }
+
+    @Test
+    void aHalfSentRequestGivesWayToAnotherClient() throws Exception {
+        var release = Budgets.leave(requests, requests.limitBytes() / 4 + 3 * MIB / 2);
+        sendStartOfLargePut(1);
+        var _ = client.untilPinged();
+
+        Await.await("a put succeeds", PATIENCE, () -> send(put(1_000_000), "identity") == Status.Code.OK);
+        expectRefusal(1);
+        release.run();
+        awaitEmpty(requests);
+    }
+
+    @Test
+    void aCompressedRequestCountsWithItsDecompressedSize() {
+        var release = Budgets.leave(requests, MIB / 2);
+        assertThat(send(put(1000), "gzip")).isEqualTo(Status.Code.OK);
+        assertThat(send(put(1_000_000), "gzip")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        release.run();
+        assertThat(send(put(1_000_000), "gzip")).isEqualTo(Status.Code.OK);
+        awaitEmpty(requests);
+    }
+
+    @Test
+    void aRequestCountsWithTheMessagesThatParsingCreates() throws Exception {
+        var _ = Budgets.leave(requests, 100_000);
+        var txn = TxnRequest.newBuilder().addAllCompare(Collections.nCopies(5000, Compare.getDefaultInstance()));
+        client.call(1, FrameClient.calling("KV/Txn"), txn.build());
+        expectRefusal(1);
+    }
+
+    @Test
+    void refusingAStreamThatGrpcJavaIsAnsweringKeepsTheConnection() throws Exception {
+        var release = Budgets.leave(requests, 0);
+        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
+        client.frame(
+                Http2FrameTypes.DATA, 0, 1, new byte[] {0, 0, 0, 0, 1, -1}); // malformed: the service ends the call
+        client.frame(Http2FrameTypes.DATA, 0, 1, new byte[10_000]);
+        assertThat(client.untilPinged()).noneMatch(frame -> frame.type() == Http2FrameTypes.GO_AWAY);
+        release.run();
+        client.call(3, FrameClient.calling("KV/Put"), put(10));
+        assertThat(client.answer(3).getLast().headers().getInt("grpc-status")).isZero();
+    }
+
+    @Test
+    void aCancelledRequestCountsUntilTheMemberHasAnswered() throws Exception {
+        server.node.silent = true;
+        client.call(1, FrameClient.calling("KV/Put"), put(10_000));
+        client.frame(Http2FrameTypes.RST_STREAM, 1, (int) Http2Error.CANCEL.code());
+        var _ = client.untilPinged();
+        assertThat(requests.usedBytes()).isGreaterThan(10_000);
+    }
+
+    @Test
+    void openStreamsAreLimitedAndDoNotKeepOutOtherCalls() throws Exception {
+        var streams = server.memory().streams();
+        var release = Budgets.leave(streams, 3 * ClientMemory.STREAM_BYTES / 2);
+        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
+        client.headers(3, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
+        expectRefusal(3);
+        assertThat(send(put(10), "identity")).isEqualTo(Status.Code.OK);
+        release.run();
+        client.close();
+        awaitEmpty(streams);
+    }
+
+    @Test
+    void leasesAreRenewedWhileRequestsAreRefused() throws Exception {
+        var _ = Budgets.leave(requests, 0);
+        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
+        var renewal =
+                FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(7).build());
+        for (int i = 0; i < 100; i++) {
+            client.frame(Http2FrameTypes.DATA, 0, 1, renewal);
+            for (var frame = client.next(); frame.type() != Http2FrameTypes.DATA; frame = client.next()) {
+                assertThat(frame.ends()).isFalse();
+            }
+        }
+        assertThat(send(put(10), "identity")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+}

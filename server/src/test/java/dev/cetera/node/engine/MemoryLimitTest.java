@@ -1,0 +1,177 @@
+package dev.cetera.node.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.spi.NodeLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// The memory limit of the replicated state, in a cluster of three.
+class MemoryLimitTest {
+    private static final long LIMIT = 100_000;
+
+    private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
+
+    @AfterEach
+    void close() throws Exception {
+        cluster.close();
+    }
+
+    private void start(long... limits) throws Exception {
+        var defaults = NodeLimits.DEFAULTS;
+        int i = 0;
+        for (var member : cluster.all.values()) {
+            member.sizes = new NodeLimits(
+                    defaults.inflightAppends(),
+                    defaults.arrivingBytes(),
+                    defaults.compactingNanos(),
+                    defaults.state().withMemoryBytes(limits[i++]));
+            member.start();
+        }
+        cluster.untilLed();
+    }
+
+    private static long used(One member) {
+        return member.engine().machine().memory().usedBytes();
+    }
+
+    private static String key(int number) {
+        return number + "k".repeat(500);
+    }
+
+    /// Returns the refusals at admission.
+    private List<Refusal> ask(One member, InternalRaftRequest.Builder request) throws Exception {
+        var result = member.propose(request);
+        cluster.settle();
+        assertThat(result.isOpen()).isFalse();
+        return result.refusals;
+    }
+
+    private void fill(One member, long lease) throws Exception {
+        for (int i = 0; ask(member, SteppedEngine.put(key(i), "", lease)).isEmpty(); i++) {
+            assertThat(used(member)).isLessThanOrEqualTo(LIMIT + 1000);
+        }
+    }
+
+    private void compactAll(One member) throws Exception {
+        var request = InternalRaftRequest.newBuilder();
+        request.getCompactionBuilder()
+                .setRevision(member.engine().machine().store().view().revision());
+        assertThat(ask(member, request)).isEmpty();
+        cluster.pass(500);
+    }
+
+    @Test
+    void growthIsRefusedUntilKeysAreDeletedAndCompacted() throws Exception {
+        start(LIMIT, LIMIT, LIMIT);
+        var follower = cluster.follower();
+        fill(follower, 0);
+
+        var large = ByteString.copyFromUtf8("n".repeat(2000));
+        var put = SteppedEngine.put(large.toStringUtf8(), "", 0);
+        var inner = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put.getPut()));
+        var nested = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(inner));
+        for (var member : cluster.all.values()) {
+            for (var request : List.of(
+                    put,
+                    InternalRaftRequest.newBuilder().setTxn(nested),
+                    InternalRaftRequest.newBuilder()
+                            .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(large.toStringUtf8())),
+                    InternalRaftRequest.newBuilder()
+                            .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(large.toStringUtf8())))) {
+                assertThat(ask(member, request)).containsExactly(Refusal.NO_MEMORY);
+            }
+        }
+        assertThat(follower.get(key(0))).isEmpty();
+
+        var all = ByteString.copyFrom(new byte[1]);
+        var delete = DeleteRangeRequest.newBuilder().setKey(all).setRangeEnd(all);
+        assertThat(ask(follower, InternalRaftRequest.newBuilder().setDeleteRange(delete)))
+                .isEmpty();
+        compactAll(follower);
+
+        assertThat(ask(follower, put)).isEmpty();
+        assertThat(follower.engine().machine().alarms().list()).isEmpty();
+    }
+
+    @Test
+    void revisionsAndLeasesCountAndAreGivenBack() throws Exception {
+        start(10_000, 10_000, 10_000);
+        var leader = cluster.leader();
+        assertThat(ask(leader, SteppedEngine.put("key", "", 0))).isEmpty();
+        long before = used(leader);
+        for (int i = 0; ask(leader, SteppedEngine.put("key", "", 0)).isEmpty(); i++) {
+            assertThat(i).isLessThan(1000);
+        }
+        compactAll(leader);
+        for (int id = 1; ask(leader, SteppedEngine.grant(id, 600)).isEmpty(); id++) {
+            assertThat(id).isLessThan(1000);
+        }
+        for (long id : leader.engine().machine().leases().list()) {
+            assertThat(ask(leader, revoke(id))).isEmpty();
+        }
+        assertThat(used(leader)).isBetween(before, before + 56);
+    }
+
+    private static InternalRaftRequest.Builder revoke(long id) {
+        return InternalRaftRequest.newBuilder()
+                .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id));
+    }
+
+    @Test
+    void usageSurvivesARestartAndEndsWithTheLease() throws Exception {
+        start(LIMIT, LIMIT, LIMIT);
+        var follower = cluster.follower();
+        assertThat(ask(follower, SteppedEngine.grant(7, 600))).isEmpty();
+        fill(follower, 7);
+        long full = used(follower);
+        follower.stop();
+        follower.start();
+        cluster.pass(2000);
+        assertThat(used(follower)).isEqualTo(full);
+
+        assertThat(ask(follower, revoke(7))).isEmpty();
+        assertThat(ask(follower, SteppedEngine.put("k", "", 0))).isEmpty();
+        compactAll(follower);
+        assertThat(used(follower)).isLessThan(100);
+    }
+
+    @Test
+    void aBurstThroughAllMembersStaysWithinTheLimit() throws Exception {
+        start(LIMIT, LIMIT, LIMIT);
+        var refusals = new ArrayList<Refusal>();
+        for (var member : cluster.all.values()) {
+            IntStream.range(0, 200).forEach(i -> refusals.addAll(member.put(member.name + key(i), "").refusals));
+        }
+        cluster.settle();
+        assertThat(refusals).containsOnly(Refusal.TOO_MANY_REQUESTS);
+        assertThat(used(cluster.leader())).isBetween(LIMIT / 2, LIMIT + 1000);
+    }
+
+    @Test
+    void aMemberWithLessMemoryStopsWritesThroughTheOthers() throws Exception {
+        start(LIMIT, 100 * LIMIT, 100 * LIMIT);
+        for (int i = 0; i < 200; i++) {
+            var _ = ask(cluster.one("b"), SteppedEngine.put(key(i), "", 0));
+        }
+        for (var member : cluster.all.values()) {
+            assertThat(member.engine().machine().alarms().raised(AlarmType.NOSPACE))
+                    .isTrue();
+            assertThat(used(member)).isEqualTo(used(cluster.one("a"))).isLessThan(LIMIT * 13 / 10);
+        }
+    }
+}
