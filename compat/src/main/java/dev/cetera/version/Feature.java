@@ -124,6 +124,9 @@ public enum Feature {
     /// Adding a member needs connections to a quorum of the enlarged cluster, not to all voters.
     ADD_MEMBER_WITH_QUORUM(since("3.5.30", "3.6.11")),
 
+    /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
+    TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),
+
     /// `/version` and Status report the storage version, and Status the quota and the downgrade.
     STORAGE_STATUS(since("3.6.0")),
 

@@ -53,6 +53,7 @@ class FeatureTest {
             Map.entry(Feature.TOLERATES_MISSING_USER_OPTIONS, "+3.4.45 -3.5.0 -3.5.7 +3.5.8"),
             Map.entry(Feature.RELOADS_PERMISSIONS, "+3.4.19 -3.4.20 -3.4.21 +3.4.22 +3.5.4 -3.5.5 +3.5.6"),
             Map.entry(Feature.ATOMIC_CONSISTENT_INDEX, "+3.4.45 -3.5.0 -3.5.2 +3.5.3"),
+            Map.entry(Feature.TRUSTED_CA_REQUIRES_CERTS, "-3.3.27 +3.4.45 +3.7.1"),
             Map.entry(Feature.PEER_PROTOCOL, "-2.3.8 +3.0.0 +4.0.0"),
             Map.entry(Feature.PEER_STREAMS, "-2.0.0 +2.1.0 +2.3.8 -2.4.0 +3.0.0 +4.0.0"),
             Map.entry(Feature.ALL_LEASE_IDS_RESTORED, "-3.3.27 -3.4.19 +3.4.20 -3.5.0 -3.5.2 +3.5.3 +3.6.0"),

@@ -30,6 +30,7 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.concurrency.ConcurrencyServices;
 import dev.cetera.rpc.interceptor.CertificateAuth;
 import dev.cetera.rpc.service.Services;
+import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerServiceDefinition;
@@ -130,7 +131,7 @@ public final class Cetera implements AutoCloseable {
 
     private void open(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal) throws IOException {
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
-        var listeners = new Listeners(config, eventLoops);
+        var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var source = listeners.source();
         if (source != null) {
             eventLoops.dialFrom(source);
@@ -239,6 +240,11 @@ public final class Cetera implements AutoCloseable {
                 .withTimeouts(
                         config.settings().duration("raft-read-timeout"),
                         config.settings().duration("raft-write-timeout"));
+    }
+
+    /// Also true until the data directory is open, because the release is only an estimate before that.
+    private boolean trustedCaRequiresCerts() {
+        return member == null || Feature.TRUSTED_CA_REQUIRES_CERTS.in(release.get());
     }
 
     /// 0 until the member knows.

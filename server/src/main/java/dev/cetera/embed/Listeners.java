@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ final class Listeners {
 
     private final Config config;
     private final EventLoops eventLoops;
+    private final BooleanSupplier trustedCaRequiresCerts;
     private final TlsPolicy policy;
     private final Config.Tls peers;
     private final Config.Tls clients;
@@ -43,7 +45,8 @@ final class Listeners {
     private @Nullable ServerTls clientTls;
 
     /// @throws IOException when the certificates, or what else TLS needs, can't be used
-    Listeners(Config config, EventLoops eventLoops) throws IOException {
+    Listeners(Config config, EventLoops eventLoops, BooleanSupplier trustedCaRequiresCerts) throws IOException {
+        this.trustedCaRequiresCerts = trustedCaRequiresCerts;
         this.config = config;
         this.eventLoops = eventLoops;
         var security = config.security();
@@ -206,7 +209,9 @@ final class Listeners {
             throw new IOException(
                     "cannot listen on TLS for " + url.address() + ": KeyFile and CertFile are not presented");
         }
-        return ServerTls.open(side, policy, rules);
+        var tls = ServerTls.open(side, policy, rules);
+        var strict = TlsSettings.enforcing(side);
+        return strict.equals(side) ? tls : tls.unless(trustedCaRequiresCerts, ServerTls.open(strict, policy, rules));
     }
 
     private static void warnOfClear(String who, Url url, Config.Tls side, String ignored, String flag) {

@@ -14,14 +14,18 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /// TLS for the connections that a listener accepts. Each connection uses the contents of the files at the time it is
 /// accepted. Thread-safe.
 public final class ServerTls {
-    private final ReloadingFiles<Material> material;
     private final Rules rules;
+
+    /// The material for the next connection.
+    private final Supplier<Material> current;
 
     /// What is asked of a certificate beyond being from an authority. Immutable.
     ///
@@ -39,15 +43,21 @@ public final class ServerTls {
 
     private record Material(SslContext http1, SslContext both, RevocationList revocations) {}
 
-    private ServerTls(ReloadingFiles<Material> material, Rules rules) {
-        this.material = material;
+    private ServerTls(Supplier<Material> current, Rules rules) {
+        this.current = current;
         this.rules = rules;
     }
 
     /// Reads the files.
     public static ServerTls open(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
         var files = SslContexts.files(side);
-        return new ServerTls(new ReloadingFiles<>(files, () -> read(side, policy, rules), System::nanoTime), rules);
+        return new ServerTls(
+                new ReloadingFiles<>(files, () -> read(side, policy, rules), System::nanoTime)::now, rules);
+    }
+
+    /// Returns a variant that uses `other`'s certificate requirements for new connections while `condition` holds.
+    public ServerTls unless(BooleanSupplier condition, ServerTls other) {
+        return new ServerTls(() -> (condition.getAsBoolean() ? other.current : current).get(), rules);
     }
 
     private static Material read(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
@@ -68,7 +78,7 @@ public final class ServerTls {
     /// For one new connection. Its handshake runs where nothing waits for it.
     public SslHandler newHandler(
             ByteBufAllocator allocator, Protocols protocols, Executor handshakes, long timeoutMillis) {
-        var now = material.now();
+        var now = current.get();
         var context = protocols == Protocols.HTTP_1 ? now.http1() : now.both();
         var handler = context.newHandler(allocator, handshakes);
         handler.setHandshakeTimeoutMillis(timeoutMillis);
@@ -101,7 +111,7 @@ public final class ServerTls {
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
             PeerAddressVerifier.check(own, address.getAddress());
         }
-        material.now().revocations().check(shown);
+        current.get().revocations().check(shown);
     }
 
     /// The certificates that the other side has shown, its own first.

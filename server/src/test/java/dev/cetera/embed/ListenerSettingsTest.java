@@ -125,6 +125,7 @@ final class ListenerSettingsTest {
     }
 
     @Test
+    @SuppressWarnings("try") // the shared socket is closed early, so that connections reach the member
     void reusePortSharesAllPortsWithOtherSockets() throws Exception {
         try (var client = ServerSocketChannel.open();
                 var peer = ServerSocketChannel.open();
@@ -152,10 +153,11 @@ final class ListenerSettingsTest {
     void theLocalAddressAndTheStreamLimitFollowTheirFlags() throws IOException {
         var urls = "--initial-advertise-peer-urls=http://127.0.0.1:1,http://a.test:1,http://192.0.2.7:1";
         try (var eventLoops = EventLoops.best()) {
-            var plain = new Listeners(Config.ofFlags(urls), eventLoops);
+            var plain = new Listeners(Config.ofFlags(urls), eventLoops, () -> false);
             var set = new Listeners(
                     Config.ofFlags(urls, "--feature-gates=SetMemberLocalAddr=true", "--max-concurrent-streams=7"),
-                    eventLoops);
+                    eventLoops,
+                    () -> false);
             assertThat(plain.source()).isNull();
             assertThat(set.source()).isEqualTo(InetAddress.ofLiteral("192.0.2.7"));
             assertThat(plain.clients().getFirst().options().maxStreams()).isEqualTo(Integer.MAX_VALUE);

@@ -22,7 +22,7 @@ final class ListenersTest {
         Files.setPosixFilePermissions(own, PosixFilePermissions.fromString("rwxr-xr-x"));
         var eventLoops = EventLoops.best();
         try (var log = new LogLines("pkg/fileutil")) {
-            var _ = new Listeners(Config.ofFlags("--data-dir=" + dir, "--auto-tls"), eventLoops);
+            var _ = new Listeners(Config.ofFlags("--data-dir=" + dir, "--auto-tls"), eventLoops, () -> false);
             assertThat(log.lines)
                     .containsExactly("check file permission: directory \"" + own + "\" exist, but the permission is"
                             + " \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible"

@@ -44,6 +44,7 @@ final class TlsSettingsTest {
 
     private TestAuthority authority;
     private Signed own;
+    private boolean isNewRelease;
 
     @BeforeEach
     void sign() {
@@ -67,7 +68,7 @@ final class TlsSettingsTest {
             flags.add(side + "trusted-ca-file=" + authority.file());
         }
         flags.addAll(List.of(more));
-        return new Listeners(Config.ofFlags(flags.toArray(String[]::new)), EVENT_LOOPS);
+        return new Listeners(Config.ofFlags(flags.toArray(String[]::new)), EVENT_LOOPS, () -> isNewRelease);
     }
 
     private ServerTls clientPort(String... flags) throws IOException {
@@ -178,6 +179,19 @@ final class TlsSettingsTest {
     }
 
     @Test
+    void aTrustedCaAloneRequiresCertificatesFromRelease34On() throws IOException {
+        var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
+        var anonymous = ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        for (var port : List.of(clientPort(), peerPort())) {
+            isNewRelease = false;
+            shake(port, anonymous);
+            isNewRelease = true;
+            assertThatThrownBy(() -> shake(port, anonymous)).hasMessage("tls: client didn't provide a certificate");
+            shake(port, client("x", ADDRESS));
+        }
+    }
+
+    @Test
     void anyCommonNameOfAListIsAllowed() throws IOException {
         for (var port : List.of(
                 peerPort("--peer-cert-allowed-cn=a,b", "--peer-client-cert-auth"),
@@ -205,10 +219,11 @@ final class TlsSettingsTest {
     @Test
     void aSelfSignedCertificateHasTheGivenValidity() throws Exception {
         var data = "--data-dir=" + dir;
-        assertThatThrownBy(() ->
-                        new Listeners(Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=0"), EVENT_LOOPS))
+        assertThatThrownBy(() -> new Listeners(
+                        Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=0"), EVENT_LOOPS, () -> false))
                 .hasMessageContaining("should be greater than 0");
-        var _ = new Listeners(Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=10"), EVENT_LOOPS);
+        var _ = new Listeners(
+                Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=10"), EVENT_LOOPS, () -> false);
         try (var in = Files.newInputStream(dir.resolve("fixtures/client/cert.pem"))) {
             var made = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
             assertThat(Duration.between(
