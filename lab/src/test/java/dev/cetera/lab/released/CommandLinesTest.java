@@ -53,7 +53,8 @@ class CommandLinesTest {
             var kind = call(flag, "kind").toString();
             var fallback = call(flag, "fallback").toString();
             var choices = (List<?>) call(flag, "choices");
-            lines.add("flag --" + name + " " + kind + " '" + fallback + "'");
+            // Lists and feature gates are strings on the command line.
+            lines.add("flag --" + name + " " + kind.replaceAll("^(LIST|GATES)$", "STRING") + " '" + fallback + "'");
             choices.forEach(choice -> lines.add("flag --" + name + " accepts " + choice));
 
             var value = switch (kind) {
@@ -61,6 +62,7 @@ class CommandLinesTest {
                 case "DURATION" -> "7s";
                 case "URLS" -> "http://127.0.0.1:7";
                 case "CHOICE" -> choices.getLast().toString();
+                case "GATES" -> "InitialCorruptCheck=true";
                 default -> "7";
             };
             var variable = "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
@@ -83,11 +85,19 @@ class CommandLinesTest {
         try {
             Files.writeString(file, section.isEmpty() ? entry : section + ": {" + entry + "}");
             var key = section.isEmpty() ? name : section + "." + name;
-            return EXPECTED_TYPE
+            var lines = new ArrayList<String>();
+            EXPECTED_TYPE
                     .matcher(parse(Map.of(), "--config-file=" + file))
                     .results()
-                    .map(type -> "key " + key + " " + type.group(1))
-                    .toList();
+                    .forEach(type -> lines.add("key " + key + " " + type.group(1)));
+            if (lines.contains("key " + key + " []string")) {
+                // A key that has become a list may still accept a single string.
+                Files.writeString(file, Files.readString(file).replace(": {}", ": one"));
+                if (!EXPECTED_TYPE.matcher(parse(Map.of(), "--config-file=" + file)).find()) {
+                    lines.add("key " + key + " string");
+                }
+            }
+            return lines;
         } finally {
             Files.delete(file);
         }
