@@ -81,11 +81,6 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
         @Override
         public void refused(Refusal why) {
             memory.release();
-            super.refused(why);
-        }
-
-        @Override
-        public void refused(Refusal why) {
             if (why == Refusal.NOT_SUPPORTED_FOR_LEARNER && !call.isCancelled()) {
                 call.close(LearnerInterceptor.status(node), new Metadata());
             } else {
