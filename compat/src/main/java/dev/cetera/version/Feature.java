@@ -64,6 +64,12 @@ public enum Feature {
     /// the mark. Members that disagreed about it would disagree about the next promotion.
     UPDATE_REPLACES_LEARNER_MARK(since("3.4.0").and(before("3.5.0"))),
 
+    /// Lease checkpoints are proposed and used. etcd 3.3 crashes at the entry.
+    LEASE_CHECKPOINTS(since("3.4.0")),
+
+    /// Lease checkpoints are stored in the backend even without the gate `LeaseCheckpointPersist`.
+    LEASE_CHECKPOINTS_PERSISTED(since("3.6.0")),
+
     /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
     /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
     MEMBER_BUCKET_REPAIR(since("3.4.0")),

@@ -24,6 +24,8 @@ class FeatureTest {
             Map.entry(Feature.UPDATE_REPLACES_LEARNER_MARK, "-3.3.0 +3.4.0 -3.5.0"),
             Map.entry(Feature.LEARNER_FAILED_PRECONDITION, "-3.5.33 +3.6.0 +3.7.1"),
             Map.entry(Feature.ADD_MEMBER_WITH_QUORUM, "-3.4.45 -3.5.29 +3.5.30 -3.6.10 +3.6.11 +3.7.0"),
+            Map.entry(Feature.LEASE_CHECKPOINTS, "-3.3.0 +3.4.0 +3.7.0"),
+            Map.entry(Feature.LEASE_CHECKPOINTS_PERSISTED, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.MEMBER_BUCKET_REPAIR, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.RAFT_META_KEYS, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.FOLLOW_OLDER_MEMBER, "-3.4.0 +3.5.0 -3.6.0"),

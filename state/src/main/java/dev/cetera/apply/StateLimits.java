@@ -23,6 +23,10 @@ public record StateLimits(StoreLimits store, LeaseLimits leases, long freeAnswer
         return new StateLimits(store, leases, freeAnswerBytes, bytes);
     }
 
+    public StateLimits withLeases(LeaseLimits other) {
+        return new StateLimits(store, other, freeAnswerBytes, memoryBytes);
+    }
+
     public StateLimits withStore(StoreLimits other) {
         return new StateLimits(other, leases, freeAnswerBytes, memoryBytes);
     }

@@ -1,5 +1,8 @@
 package dev.cetera.apply;
 
+import java.util.stream.Stream;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointResponse;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -390,6 +393,10 @@ public final class StateMachine {
 
     private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
+        if (request.hasLeaseCheckpoint()) {
+            // Neither alarms nor permissions apply to it.
+            return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
+        }
         var refusal = refusalByAlarm(request);
         if (refusal == null) {
             refusal = refusalByRights(request);
@@ -484,8 +491,8 @@ public final class StateMachine {
             return new Outcome.Done<>(dev.cetera.api.etcdserverpb.RangeResponse.getDefaultInstance());
         }
         throw new IOException("entry " + entry.index() + " of the log ("
-                + request.getAllFields().keySet().stream()
-                        .map(Descriptors.FieldDescriptor::getName)
+                + Stream.concat(request.getAllFields().keySet().stream().map(Descriptors.FieldDescriptor::getName),
+                        request.getUnknownFields().asMap().keySet().stream().map(number -> "field " + number))
                         .filter(name -> !name.equals("header"))
                         .collect(Collectors.joining(", "))
                 + ") holds a request that this version does not support");
@@ -532,6 +539,17 @@ public final class StateMachine {
                         .build());
             }
         };
+    }
+
+    private Outcome<LeaseCheckpointResponse> checkpoint(LeaseCheckpointRequest request) {
+        boolean persist = Feature.LEASE_CHECKPOINTS_PERSISTED.in(members.now().version());
+        for (var checkpoint : request.getCheckpointsList()) {
+            var row = lessor.checkpoint(checkpoint.getID(), checkpoint.getRemainingTTL(), persist);
+            if (row != null) {
+                backend.put(Bucket.LEASE, row.key(), row.value());
+            }
+        }
+        return new Outcome.Done<>(LeaseCheckpointResponse.getDefaultInstance());
     }
 
     private Outcome<LeaseRevokeResponse> revoke(long id) {

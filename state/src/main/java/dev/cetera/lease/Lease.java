@@ -23,6 +23,15 @@ final class Lease {
     /// Until then a renewal that came before the deadline may still count; [#NOT_HELD] when there is none.
     long heldUntilNanos = NOT_HELD;
 
+    /// The remaining TTL according to the last applied checkpoint; 0 for none.
+    long checkpointSeconds;
+
+    /// Whether its row in the backend holds a checkpoint.
+    boolean checkpointStored;
+
+    /// The primary's last round of checkpoints that included it, until a later clearing entry is applied; else 0.
+    long checkpointRound;
+
     /// Its revocation is on its way.
     boolean ended;
 
@@ -35,6 +44,11 @@ final class Lease {
     Lease(long id, long ttlSeconds) {
         this.id = id;
         this.ttlSeconds = ttlSeconds;
+    }
+
+    /// The TTL from which a new primary counts down.
+    long startSeconds() {
+        return checkpointSeconds > 0 ? Math.min(checkpointSeconds, ttlSeconds) : ttlSeconds;
     }
 
     /// Its time is up.

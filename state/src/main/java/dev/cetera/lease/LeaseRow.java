@@ -7,8 +7,12 @@ import java.nio.ByteBuffer;
 /// One row of bucket `lease`: the id as a big-endian int64, and a `leasepb.Lease`.
 public record LeaseRow(byte[] key, byte[] value) {
     static LeaseRow of(long id, long ttlSeconds) {
-        return new LeaseRow(
-                key(id), Lease.newBuilder().setID(id).setTTL(ttlSeconds).build().toByteArray());
+        return of(id, ttlSeconds, 0);
+    }
+
+    static LeaseRow of(long id, long ttlSeconds, long checkpointSeconds) {
+        var lease = Lease.newBuilder().setID(id).setTTL(ttlSeconds).setRemainingTTL(checkpointSeconds);
+        return new LeaseRow(key(id), lease.build().toByteArray());
     }
 
     /// The key under which a lease is stored.

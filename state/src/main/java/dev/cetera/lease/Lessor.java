@@ -3,6 +3,7 @@ package dev.cetera.lease;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
 import dev.cetera.heap.HeapSize;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// Holds a member's leases and the keys attached to them.
 ///
 /// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#forget], [#attach],
-/// [#detach], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and the expiry
-/// check run on other threads. Methods hold the lock for at most O(log n), except [#promote], [#demote], [#restore],
-/// the copy in [#list], the expiry check, and those that iterate over all keys of a lease.
+/// [#detach], [#checkpoint], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and
+/// the expiry check run on other threads. Methods hold the lock for at most O(log n), except [#promote], [#demote],
+/// [#restore], [#checkpoints], the copy in [#list], the expiry check, and those that iterate over all keys of a lease.
 ///
 /// The caller supplies the time: `nowNanos` may come from any monotonic clock, but always the same one.
 ///
@@ -66,6 +67,10 @@ public final class Lessor {
     /// Written under the lock, and read without it.
     private final AtomicLong bytes = new AtomicLong();
 
+    /// Counts the calls of [#checkpoints].
+    @GuardedBy("this")
+    private long checkpointRound;
+
     /// As below, with the usual limits.
     public Lessor(long minTtlSeconds) {
         this(minTtlSeconds, LeaseLimits.DEFAULTS);
@@ -105,7 +110,7 @@ public final class Lessor {
         leases.put(id, lease);
         bytes.addAndGet(LEASE_BYTES);
         if (primary) {
-            leaseExpiryHeap.schedule(lease, deadline(lease, nowNanos, 0));
+            leaseExpiryHeap.schedule(lease, deadline(lease.ttlSeconds, nowNanos, 0));
         }
         return new GrantResult.Granted(id, lease.ttlSeconds, LeaseRow.of(id, lease.ttlSeconds));
     }
@@ -144,6 +149,24 @@ public final class Lessor {
             bytes.addAndGet(-freed);
         }
         return LeaseRow.key(id);
+    }
+
+    /// Applies a checkpoint. An unknown lease is skipped.
+    ///
+    /// @param remainingSeconds 0 clears the checkpoint
+    /// @param persist whether the cluster version requires storing it
+    /// @return the lease's new row, or null if the row stays as it is
+    public synchronized @Nullable LeaseRow checkpoint(long id, long remainingSeconds, boolean persist) {
+        var lease = leases.get(id);
+        if (lease == null) {
+            return null;
+        }
+        lease.checkpointSeconds = Math.max(0, remainingSeconds);
+        long stored = persist || limits.persistCheckpoints() ? lease.checkpointSeconds : 0;
+        // A stored checkpoint is removed even if persistence is off now: after a restart it would shorten the lease.
+        boolean changed = stored > 0 || lease.checkpointStored;
+        lease.checkpointStored = stored > 0;
+        return changed ? LeaseRow.of(id, lease.ttlSeconds, stored) : null;
     }
 
     public synchronized boolean exists(long id) {
@@ -217,7 +240,10 @@ public final class Lessor {
         var restored = new ArrayList<Lease>(rows.size());
         for (var row : rows) {
             var stored = row.decode();
-            restored.add(new Lease(stored.getID(), Math.max(stored.getTTL(), minTtlSeconds)));
+            var lease = new Lease(stored.getID(), Math.max(stored.getTTL(), minTtlSeconds));
+            lease.checkpointSeconds = Math.max(0, stored.getRemainingTTL());
+            lease.checkpointStored = lease.checkpointSeconds > 0;
+            restored.add(lease);
         }
         synchronized (this) {
             primary = false;
@@ -236,13 +262,22 @@ public final class Lessor {
 
     // ---- the countdown: the primary's alone ----
 
+    /// As [#promote(long,long,boolean)], ignoring checkpoints.
+    public void promote(long nowNanos, long extendNanos) {
+        promote(nowNanos, extendNanos, false);
+    }
+
     /// Starts every lease afresh: its full time, plus the extension that makes up for keep-alives lost between
     /// two leaders. Many leases at once are spread out, none of them earlier than that.
-    public synchronized void promote(long nowNanos, long extendNanos) {
+    ///
+    /// @param fromCheckpoints whether a lease with a checkpoint starts from its remaining TTL instead
+    public synchronized void promote(long nowNanos, long extendNanos, boolean fromCheckpoints) {
         primary = true;
         var all = new ArrayList<>(leases.values());
         for (var lease : all) {
-            lease.deadlineNanos = deadline(lease, nowNanos, extendNanos);
+            lease.deadlineNanos =
+                    deadline(fromCheckpoints ? lease.startSeconds() : lease.ttlSeconds, nowNanos, extendNanos);
+            lease.checkpointRound = 0;
             lease.heldUntilNanos = Lease.NOT_HELD;
             lease.ended = false;
         }
@@ -307,7 +342,7 @@ public final class Lessor {
         if (lease.heldUntilNanos <= untilNanos) {
             lease.heldUntilNanos = Lease.NOT_HELD;
         }
-        leaseExpiryHeap.schedule(lease, deadline(lease, nowNanos, 0));
+        leaseExpiryHeap.schedule(lease, deadline(lease.ttlSeconds, nowNanos, 0));
         return new RenewResult.Renewed(lease.ttlSeconds);
     }
 
@@ -344,6 +379,54 @@ public final class Lessor {
         return some.stream().map(lease -> lease.id).toList();
     }
 
+    // ---- checkpoints: the primary's alone ----
+
+    public long checkpointIntervalNanos() {
+        return limits.checkpointSeconds() * NANOS_PER_SECOND;
+    }
+
+    /// Starts a round of checkpoints: returns the remaining TTL, rounded up, of each lease for which a new primary
+    /// would count more than one interval. The caller must propose them. Empty when not primary.
+    public synchronized List<LeaseCheckpoint> checkpoints(long nowNanos) {
+        if (!primary) {
+            return List.of();
+        }
+        checkpointRound++;
+        var checkpoints = new ArrayList<LeaseCheckpoint>();
+        for (var lease : leases.values()) {
+            long remaining = Math.ceilDiv(lease.deadlineNanos - nowNanos, NANOS_PER_SECOND);
+            if (lease.startSeconds() > limits.checkpointSeconds() && remaining > 0 && remaining < lease.ttlSeconds) {
+                lease.checkpointRound = checkpointRound;
+                checkpoints.add(LeaseCheckpoint.newBuilder()
+                        .setID(lease.id)
+                        .setRemainingTTL(remaining)
+                        .build());
+            }
+        }
+        return checkpoints;
+    }
+
+    /// Whether a lease has a checkpoint, or may get one that is already proposed.
+    public synchronized boolean isCheckpointed(long id) {
+        var lease = leases.get(id);
+        return lease != null && (lease.checkpointSeconds > 0 || lease.checkpointRound > 0);
+    }
+
+    /// The number of the last round of [#checkpoints].
+    public synchronized long checkpointRound() {
+        return checkpointRound;
+    }
+
+    /// Records that an entry which clears the lease's checkpoint was applied.
+    ///
+    /// @param round the last round that was proposed before that entry
+    public synchronized void checkpointCleared(long id, long round) {
+        var lease = leases.get(id);
+        if (lease != null && lease.checkpointRound <= round) {
+            lease.checkpointRound = 0;
+        }
+    }
+
     // ---- questions ----
 
     public synchronized TimeToLive timeToLive(long id, long nowNanos) {
@@ -377,8 +460,8 @@ public final class Lessor {
         return listed.stream().map(Listed::id).toList();
     }
 
-    private static long deadline(Lease lease, long nowNanos, long extendNanos) {
-        return plus(plus(nowNanos, lease.ttlSeconds * NANOS_PER_SECOND), extendNanos);
+    private static long deadline(long seconds, long nowNanos, long extendNanos) {
+        return plus(plus(nowNanos, seconds * NANOS_PER_SECOND), extendNanos);
     }
 
     /// Later by a non-negative span, at most the last moment before for ever.

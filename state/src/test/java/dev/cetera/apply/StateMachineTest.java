@@ -12,6 +12,7 @@ import static dev.cetera.apply.Machine.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -22,7 +23,6 @@ import dev.cetera.api.etcdserverpb.Compare.CompareResult;
 import dev.cetera.api.etcdserverpb.Compare.CompareTarget;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
-import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
@@ -486,10 +486,15 @@ class StateMachineTest {
 
     @Test
     void whatThisVersionDoesNotKnowStopsTheMemberInPlainWords() {
-        var request = InternalRaftRequest.newBuilder().setLeaseCheckpoint(LeaseCheckpointRequest.getDefaultInstance());
+        var request = InternalRaftRequest.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(
+                                9_999,
+                                UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                        .build());
         assertThatThrownBy(() -> machine.entry(request))
                 .isInstanceOf(IOException.class)
-                .hasMessage("entry 1 of the log (lease_checkpoint) holds a request that this version does not support");
+                .hasMessage("entry 1 of the log (field 9999) holds a request that this version does not support");
     }
 
     // ---- changes of several members at once ----

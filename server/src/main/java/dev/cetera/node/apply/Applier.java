@@ -23,6 +23,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -316,7 +317,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 boolean begins = term != begunTerm;
                 begunTerm = term;
                 if (begins && effects.leads(term)) {
-                    machine.leases().promote(time.nanos(), leaseExtensionNanos);
+                    boolean fromCheckpoints =
+                            Feature.LEASE_CHECKPOINTS.in(machine.members().now().version());
+                    machine.leases().promote(time.nanos(), leaseExtensionNanos, fromCheckpoints);
                     effects.newTerm(term);
                 }
             }

@@ -462,6 +462,7 @@ public final class Bootstrap {
     }
 
     private StateMachine.Opened machine(Backend backend, V2Store legacy, Members members) throws IOException {
+        var limits = around.sizes().state();
         return StateMachine.open(
                 backend,
                 legacy,
@@ -470,7 +471,8 @@ public final class Bootstrap {
                 config.effectiveQuotaBytes(),
                 Releases.NEWEST,
                 credentialProviders,
-                around.sizes().state(),
+                limits.withLeases(
+                        limits.leases().withPersistCheckpoints(config.settings().gate("LeaseCheckpointPersist"))),
                 watchers);
     }
 }

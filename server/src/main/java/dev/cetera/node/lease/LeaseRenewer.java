@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 /// Thread-safe.
 public final class LeaseRenewer {
     private final Lessor lessor;
+    private final LeaseCheckpointer checkpointer;
     private final TimeSource time;
     private final long timeoutNanos;
     private final Consumer<Callback<Long>> linearize;
@@ -26,8 +27,14 @@ public final class LeaseRenewer {
     private volatile boolean stopping;
 
     /// @param linearize answers once everything is applied that was acknowledged before
-    public LeaseRenewer(Lessor lessor, TimeSource time, MemberConfig config, Consumer<Callback<Long>> linearize) {
+    public LeaseRenewer(
+            Lessor lessor,
+            LeaseCheckpointer checkpointer,
+            TimeSource time,
+            MemberConfig config,
+            Consumer<Callback<Long>> linearize) {
         this.lessor = lessor;
+        this.checkpointer = checkpointer;
         this.time = time;
         this.timeoutNanos = config.requestTimeoutNanos();
         this.linearize = linearize;
@@ -92,8 +99,9 @@ public final class LeaseRenewer {
 
     private void renewNow(long lease, Callback<Long> callback, long deadlineNanos) {
         long now = time.nanos();
+        long term = checkpointer.term();
         switch (lessor.renew(lease, now, deadlineNanos)) {
-            case RenewResult.Renewed(long ttlSeconds) -> callback.done(ttlSeconds);
+            case RenewResult.Renewed(long ttlSeconds) -> checkpointer.clear(lease, term, ttlSeconds, callback);
             case RenewResult.NotFound() -> callback.done(0L);
             case RenewResult.NotPrimary() -> callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
             case RenewResult.Expired() -> {

@@ -136,11 +136,19 @@ public final class Proposer {
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
     public void proposeInternal(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
+        proposeInternal(request, 0, callback);
+    }
+
+    /// As above.
+    ///
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    public void proposeInternal(
+            InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         long id = ids.next();
         submit(
                 id,
                 request.setHeader(RequestHeader.newBuilder().setID(id)).build().toByteArray(),
-                0,
+                inTerm,
                 callback);
     }
 

@@ -2,9 +2,11 @@ package dev.cetera.node.task;
 
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.Membership;
+import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.apply.AppliedIndexWaiters;
 import dev.cetera.node.lease.LeaderForwarder;
+import dev.cetera.node.lease.LeaseCheckpointer;
 import dev.cetera.node.lease.LeaseExpiry;
 import dev.cetera.node.lease.LeaseRenewer;
 import dev.cetera.node.lease.LeaseRouter;
@@ -32,6 +34,8 @@ public final class BackgroundTasks {
     /// Anybody can make up a token that has to be waited for; that must not take the places of other members, which
     /// renew leases here.
     private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(TOKENS_WAITING);
+    private final LeaseCheckpointer leaseCheckpointer;
+    private final TimeSource time;
     private final LeaseExpiry leaseExpiry;
     private final V2KeyExpiry v2KeyExpiry;
     private final AttributePublisher attributePublisher;
@@ -47,8 +51,13 @@ public final class BackgroundTasks {
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
             NodeEnvironment around) {
-        var time = around.time();
-        this.leaseRenewer = new LeaseRenewer(machine.leases(), time, config, linearize);
+        this.time = around.time();
+        this.leaseCheckpointer = new LeaseCheckpointer(
+                machine.leases(),
+                proposer,
+                machine.members()::now,
+                config.settings().gate("LeaseCheckpoint"));
+        this.leaseRenewer = new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize);
         this.questions = new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter = new LeaseRouter(leaseRenewer, questions, machine.leases(), around.peers(), time, config);
@@ -122,6 +131,7 @@ public final class BackgroundTasks {
         questions.expire(nowNanos);
         leaseRenewer.expire(nowNanos);
         leaseExpiry.revokeEnded(nowNanos);
+        leaseCheckpointer.check(nowNanos);
         v2KeyExpiry.check();
         attributePublisher.unlessKnown();
         versions.check();
@@ -130,6 +140,7 @@ public final class BackgroundTasks {
     /// This member leads a term, and counts leases down.
     public void promoted(long term) {
         leaseExpiry.promoted(term);
+        leaseCheckpointer.promoted(term, time.nanos());
         versions.newTerm();
         attributePublisher.unlessKnown();
     }

@@ -18,7 +18,15 @@ class LeaseRenewerTest {
             member.propose(SteppedEngine.grant(1, 5));
             member.settle();
             var leaseRenewer = new LeaseRenewer(
-                    member.engine.machine().leases(), member.time(), SteppedEngine.Settings.DEFAULTS.config(), _ -> {});
+                    member.engine.machine().leases(),
+                    new LeaseCheckpointer(
+                            member.engine.machine().leases(),
+                            member.engine.proposer(),
+                            member.engine::membership,
+                            false),
+                    member.time(),
+                    SteppedEngine.Settings.DEFAULTS.config(),
+                    _ -> {});
             var refused = new ArrayList<Integer>();
             for (int i = 0; i < 32; i++) {
                 int number = i;

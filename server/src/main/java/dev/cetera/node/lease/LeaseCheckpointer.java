@@ -1,0 +1,111 @@
+package dev.cetera.node.lease;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.Message;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
+import dev.cetera.cluster.Membership;
+import dev.cetera.lease.Lessor;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Callback;
+import dev.cetera.node.raft.Proposer;
+import dev.cetera.version.Feature;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// Proposes lease checkpoints on the leader, so that its successor counts down from the remaining TTL and not from the
+/// granted one.
+///
+/// Invariant: a renewal is acknowledged only after every checkpoint computed before it has been cleared in the log.
+/// Otherwise the next leader would end the lease early. Checkpoints of other leaders are cleared too, also while this
+/// member proposes none. All entries are bound to the term of the countdown, like those of [LeaseExpiry].
+///
+/// Thread-safe. Entries are computed and queued under this object's lock, so that the log has them in that order.
+public final class LeaseCheckpointer {
+    /// As in etcd.
+    private static final int MAX_PER_ENTRY = 1_000;
+
+    /// A term that no member leads.
+    private static final long NO_TERM = -1;
+
+    private final Lessor lessor;
+    private final Proposer proposer;
+    private final Supplier<Membership> members;
+    private final boolean enabled;
+
+    private volatile long term = NO_TERM;
+
+    @GuardedBy("this")
+    private long lastRoundNanos;
+
+    /// @param enabled whether to propose checkpoints periodically
+    public LeaseCheckpointer(Lessor lessor, Proposer proposer, Supplier<Membership> members, boolean enabled) {
+        this.lessor = lessor;
+        this.proposer = proposer;
+        this.members = members;
+        this.enabled = enabled;
+    }
+
+    /// This member has begun to count down as the leader of a term.
+    public synchronized void promoted(long newTerm, long nowNanos) {
+        term = newTerm;
+        lastRoundNanos = nowNanos;
+    }
+
+    /// The term in which this member last began to count down.
+    long term() {
+        return term;
+    }
+
+    /// Proposes a round of checkpoints if one is due. A round that is lost is not repeated; the leases only live
+    /// longer.
+    public synchronized void check(long nowNanos) {
+        if (!enabled || !isSupported() || nowNanos - lastRoundNanos < lessor.checkpointIntervalNanos()) {
+            return;
+        }
+        lastRoundNanos = nowNanos;
+        var all = lessor.checkpoints(nowNanos);
+        for (int from = 0; from < all.size(); from += MAX_PER_ENTRY) {
+            propose(all.subList(from, Math.min(from + MAX_PER_ENTRY, all.size())), term, Callback.ignoring());
+        }
+    }
+
+    /// Completes a renewal once the lease has no older checkpoint. Must be called after the countdown was restarted.
+    ///
+    /// @param inTerm the value of [#term] before the countdown was restarted
+    /// @param renewal fails with `NOT_LEADER` if this member no longer counts down in that term
+    void clear(long lease, long inTerm, long ttlSeconds, Callback<Long> renewal) {
+        if (!isSupported() || !lessor.isCheckpointed(lease)) {
+            renewal.done(ttlSeconds);
+            return;
+        }
+        var cleared = List.of(LeaseCheckpoint.newBuilder().setID(lease).build());
+        synchronized (this) {
+            long round = lessor.checkpointRound();
+            propose(cleared, inTerm, new Callback<>() {
+                @Override
+                public void done(Outcome<? extends Message> outcome) {
+                    lessor.checkpointCleared(lease, round);
+                    renewal.done(ttlSeconds);
+                }
+
+                @Override
+                public void refused(Refusal why) {
+                    renewal.refused(why == Refusal.STOPPED || lessor.isPrimary() ? why : Refusal.NOT_LEADER);
+                }
+            });
+        }
+    }
+
+    private boolean isSupported() {
+        return Feature.LEASE_CHECKPOINTS.in(members.get().version());
+    }
+
+    private void propose(
+            List<LeaseCheckpoint> checkpoints, long inTerm, Callback<Outcome<? extends Message>> callback) {
+        var request = LeaseCheckpointRequest.newBuilder().addAllCheckpoints(checkpoints);
+        proposer.proposeInternal(InternalRaftRequest.newBuilder().setLeaseCheckpoint(request), inTerm, callback);
+    }
+}
