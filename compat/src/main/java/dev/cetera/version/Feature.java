@@ -70,6 +70,16 @@ public enum Feature {
     /// Lease checkpoints are stored in the backend even without the gate `LeaseCheckpointPersist`.
     LEASE_CHECKPOINTS_PERSISTED(since("3.6.0")),
 
+    /// HashKV accepts the compacted revision itself.
+    HASH_AT_COMPACTED_REVISION(since("3.4.0")),
+
+    /// Members do not compare hashes of a compacted store without live keys. Members of 3.5 and later, which may be
+    /// present from this cluster version on, compute two different hashes for it.
+    EMPTY_STORE_HASH_SKIPPED(since("3.4.0")),
+
+    /// A compaction hashes the revisions that it covers, and HashKV at its revision returns that hash.
+    COMPACTION_HASHES(since("3.5.0")),
+
     /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
     /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
     MEMBER_BUCKET_REPAIR(since("3.4.0")),
@@ -132,6 +142,9 @@ public enum Feature {
 
     /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
     TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),
+
+    /// HashKV responses name the revision that was hashed.
+    HASH_REVISION(since("3.6.0")),
 
     /// `/version` and Status report the storage version, and Status the quota and the downgrade.
     STORAGE_STATUS(since("3.6.0")),

@@ -1,8 +1,5 @@
 package dev.cetera.apply;
 
-import java.util.stream.Stream;
-import dev.cetera.api.etcdserverpb.LeaseCheckpointResponse;
-import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -15,6 +12,8 @@ import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.CompactionResponse;
 import dev.cetera.api.etcdserverpb.EmptyResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointResponse;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
@@ -34,6 +33,7 @@ import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.View;
@@ -51,6 +51,7 @@ import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// All replicated state of a member, and the one way to change it.
@@ -261,6 +262,18 @@ public final class StateMachine {
     /// Reads a transaction of ranges alone, from the newest moment.
     public Outcome<TxnResponse> read(TxnRequest request) throws IOException {
         return store.read(view -> txnApplier.read(view, request));
+    }
+
+    /// Serves HashKV as etcd of the cluster's version does.
+    ///
+    /// @param revision 0 or less for the current one
+    public Outcome<KvHash> hashKv(long revision) throws IOException {
+        var ofCompaction = store.compactionHashes().at(revision);
+        return ofCompaction != null
+                ? new Outcome.Done<>(ofCompaction)
+                : store.hashKv(
+                        revision,
+                        Feature.HASH_AT_COMPACTED_REVISION.in(members.now().version()));
     }
 
     /// Why a transaction that changes keys would be refused for its ranges, were it applied now; null where nothing
@@ -491,8 +504,10 @@ public final class StateMachine {
             return new Outcome.Done<>(dev.cetera.api.etcdserverpb.RangeResponse.getDefaultInstance());
         }
         throw new IOException("entry " + entry.index() + " of the log ("
-                + Stream.concat(request.getAllFields().keySet().stream().map(Descriptors.FieldDescriptor::getName),
-                        request.getUnknownFields().asMap().keySet().stream().map(number -> "field " + number))
+                + Stream.concat(
+                                request.getAllFields().keySet().stream().map(Descriptors.FieldDescriptor::getName),
+                                request.getUnknownFields().asMap().keySet().stream()
+                                        .map(number -> "field " + number))
                         .filter(name -> !name.equals("header"))
                         .collect(Collectors.joining(", "))
                 + ") holds a request that this version does not support");
@@ -517,7 +532,8 @@ public final class StateMachine {
     }
 
     private ApplyResult compact(long id, CompactionRequest request) {
-        return switch (store.compact(request.getRevision())) {
+        boolean hashed = Feature.COMPACTION_HASHES.in(members.now().version());
+        return switch (store.compact(request.getRevision(), hashed)) {
             case Outcome.Refused<Compaction>(var why) -> new ApplyResult.Request(id, new Outcome.Refused<>(why), false);
             case Outcome.Done<Compaction>(var physicalHalf) -> {
                 var response = CompactionResponse.newBuilder()

@@ -28,11 +28,14 @@ public final class Compaction {
     private final long revision;
     /// Of the file that the index goes with.
     private final long generation;
+    private final @Nullable CompactionHasher hasher;
     private KeyIndex.@Nullable Root root;
     private byte[] next = Revision.putKey(0, 0);
     private long removedRecords;
 
-    Compaction(Backend backend, StoreLimits limits, long revision, KeyIndex.Root root) {
+    Compaction(
+            Backend backend, StoreLimits limits, long revision, KeyIndex.Root root, @Nullable CompactionHasher hasher) {
+        this.hasher = hasher;
         this.backend = backend;
         this.limits = limits;
         this.generation = backend.generation();
@@ -93,7 +96,11 @@ public final class Compaction {
                 reached = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
                 var record = cursor.valueInPlace();
                 bytes += record.byteSize();
-                if (!stays(root, key, record)) {
+                boolean stays = stays(root, key, record);
+                if (hasher != null) {
+                    hasher.add(key, record, stays);
+                }
+                if (!stays) {
                     removed.add(key);
                 }
             }
@@ -107,6 +114,9 @@ public final class Compaction {
         next = reached;
         if (done) {
             root = null;
+            if (hasher != null) {
+                hasher.finish();
+            }
         }
         return !done;
     }

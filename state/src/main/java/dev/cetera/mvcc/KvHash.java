@@ -9,7 +9,14 @@ import java.util.zip.CRC32C;
 /// @param hash CRC-32C, as an unsigned 32-bit number
 /// @param revision up to which it goes
 /// @param compactRevision -1 when nothing was ever compacted
-public record KvHash(int hash, long revision, long compactRevision) {
+/// @param ambiguous whether the store is compacted and no key lives at `revision`. etcd's hash then depends on how far
+///     its compaction has got, and differs from the one that it computes during the next compaction.
+public record KvHash(int hash, long revision, long compactRevision, boolean ambiguous) {
+    /// A hash that is not ambiguous.
+    public KvHash(int hash, long revision, long compactRevision) {
+        this(hash, revision, compactRevision, false);
+    }
+
     /// Hashes a log from its beginning. What the compaction removes, or will when it gets there, does not
     /// count: of revisions not beyond the compacted one only the newest of each key as of `revision`, and no
     /// tombstone. When no key lives at `revision` etcd skips nothing of what it finds in its file: what the
@@ -18,7 +25,8 @@ public record KvHash(int hash, long revision, long compactRevision) {
     static KvHash over(RevisionLog log, View view, long revision) throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
-        var seenFrom = anyLives(view, revision) ? revision : view.compactRevision();
+        boolean anyLives = anyLives(view, revision);
+        var seenFrom = anyLives ? revision : view.compactRevision();
         while (log.next() && log.main() <= revision) {
             if (log.isTombstone() && log.main() == view.compactRevision()) {
                 continue; // releases before 3.4.34 remove it from their files
@@ -33,7 +41,8 @@ public record KvHash(int hash, long revision, long compactRevision) {
             crc.update(log.revisionKey());
             crc.update(stored.encoded());
         }
-        return new KvHash((int) crc.getValue(), revision, view.compactRevision());
+        return new KvHash(
+                (int) crc.getValue(), revision, view.compactRevision(), !anyLives && view.compactRevision() > 0);
     }
 
     private static boolean anyLives(View view, long revision) {

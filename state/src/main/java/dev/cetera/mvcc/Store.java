@@ -37,6 +37,7 @@ public final class Store {
 
     private volatile View view;
     private volatile long indexBytes;
+    private volatile CompactionHashes compactionHashes = new CompactionHashes();
 
     @SuppressWarnings("this-escape") // the view only keeps the reference
     Store(Backend backend, StoreLimits limits, KeyIndex index, long revision, long compactRevision) {
@@ -81,6 +82,13 @@ public final class Store {
     ///
     /// @return what has to be driven, on another thread, to free the space; or the refusal
     public Outcome<Compaction> compact(long revision) {
+        return compact(revision, false);
+    }
+
+    /// As above.
+    ///
+    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it is done
+    public Outcome<Compaction> compact(long revision, boolean hashed) {
         if (revision <= view.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
@@ -88,7 +96,8 @@ public final class Store {
             return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
         }
         backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(revision, 0));
-        return new Outcome.Done<>(accept(revision));
+        return new Outcome.Done<>(accept(
+                revision, hashed ? new CompactionHasher(revision, view.compactRevision(), compactionHashes) : null));
     }
 
     /// Goes over to other contents, those of the file that takes the backend's place at this moment (see
@@ -96,6 +105,7 @@ public final class Store {
     ///
     /// @return a compaction that is to be driven on
     public @Nullable Compaction replaceBy(LoadedIndex loadedIndex) {
+        compactionHashes = new CompactionHashes();
         index = loadedIndex.index();
         indexBytes = index.bytes();
         tail = new Tail();
@@ -106,11 +116,16 @@ public final class Store {
         return unfinished(loadedIndex);
     }
 
+    /// For a resumed compaction, which has no hash: it may already have removed records.
     Compaction accept(long revision) {
+        return accept(revision, null);
+    }
+
+    private Compaction accept(long revision, @Nullable CompactionHasher hasher) {
         var root = index.root();
         view = new View(this, root, tail.slice(), view.revision(), revision);
         indexCompaction.begin(revision);
-        return new Compaction(backend, limits, revision, root);
+        return new Compaction(backend, limits, revision, root, hasher);
     }
 
     /// Frees memory that compactions and commits have left behind, looking at no more than `keys` keys.
@@ -168,6 +183,11 @@ public final class Store {
 
     public StoreLimits limits() {
         return limits;
+    }
+
+    /// The hashes of the last compactions of the present backend file.
+    public CompactionHashes compactionHashes() {
+        return compactionHashes;
     }
 
     /// The newest moment. All of a transaction or nothing of it is in there.
@@ -258,13 +278,20 @@ public final class Store {
     ///
     /// @param revision 0 or less for the current one
     public Outcome<KvHash> hashKv(long revision) throws IOException {
+        return hashKv(revision, false);
+    }
+
+    /// As above.
+    ///
+    /// @param atCompacted whether `revision` may be the compacted revision itself
+    public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
         while (true) {
             var now = view;
             var at = revision <= 0 ? now.revision() : revision;
             if (at > now.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
             }
-            if (revision > 0 && at <= now.compactRevision()) {
+            if (revision > 0 && (atCompacted ? at < now.compactRevision() : at <= now.compactRevision())) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
             try (var log = new RevisionLog(now, this, 0)) {

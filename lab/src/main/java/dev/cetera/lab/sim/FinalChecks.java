@@ -1,5 +1,6 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.version.Feature;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
@@ -378,7 +379,8 @@ final class FinalChecks {
         // There is no hash where all is compacted up to the newest revision.
         boolean isComparable =
                 referenceLog.model().compacted() < referenceLog.model().revision()
-                        && !referenceLog.access().enabled();
+                        && !referenceLog.access().enabled()
+                        && (referenceLog.model().hash() != null || !Feature.EMPTY_STORE_HASH_SKIPPED.in(release));
         if (simLimits.checkNanos() == 0 || suspects.size() < 2 || !isComparable) {
             return;
         }

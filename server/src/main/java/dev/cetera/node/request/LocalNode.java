@@ -367,7 +367,9 @@ public final class LocalNode implements Node {
 
     @Override
     public void hashKv(long revision, Callback<HashKVResponse> callback) {
-        ifOperator(callback, () -> handlers.maintenance().hashKv(revision, callback));
+        // Peer requests are served by the member's own node.
+        boolean forPeer = authorizer.caller() instanceof Caller.Member;
+        ifOperator(callback, () -> handlers.maintenance().hashKv(revision, forPeer, callback));
     }
 
     @Override

@@ -112,19 +112,27 @@ final class MaintenanceRequests {
         });
     }
 
-    void hashKv(long revision, Callback<HashKVResponse> callback) {
+    /// @param forPeer whether another member compares the result. A hash that could raise a false alarm is then refused
+    ///     as compacted, which makes that member skip this one.
+    void hashKv(long revision, boolean forPeer, Callback<HashKVResponse> callback) {
         // Whoever asks for the hash of now learns only from the header when that was.
         boolean current = revision <= 0;
         keyHashes.later(callback, () -> {
             long began = engine.time().nanos();
-            var hash = engine.machine().store().hashKv(revision);
+            var hash = engine.machine().hashKv(revision);
             engine.meters().hashedKeys(engine.time().nanos() - began);
             switch (hash) {
+                case Outcome.Done<KvHash>(var found)
+                when forPeer
+                        && found.ambiguous()
+                        && Feature.EMPTY_STORE_HASH_SKIPPED.in(
+                                engine.membership().version()) -> callback.refused(Refusal.COMPACTED);
                 case Outcome.Done<KvHash>(var found) ->
                     callback.done(HashKVResponse.newBuilder()
                             .setHeader(ResponseHeader.newBuilder().setRevision(current ? found.revision() : 0))
                             .setHash(found.hash())
                             .setCompactRevision(found.compactRevision())
+                            .setHashRevision(Feature.HASH_REVISION.in(engine.release()) ? found.revision() : 0)
                             .build());
                 case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
             }

@@ -15,8 +15,10 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the hash of this member's keys with those of the other members at one revision: once before it serves
-/// clients ([#initial]), and periodically while it is the leader ([#round]).
+/// clients ([#initial]), and periodically while it is the leader ([#round]). The leader can also compare the hashes
+/// that compactions have computed ([#compactionRound]), which needs no scan.
 ///
 /// Thread-safe: uses atomics and never blocks.
 public final class CorruptionCheck {
@@ -36,11 +39,18 @@ public final class CorruptionCheck {
     private final LocalState localState;
     private final long timeoutNanos;
     private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicBoolean comparingCompactions = new AtomicBoolean();
+
+    /// The newest compaction at which all members had the same hash.
+    private volatile long agreedCompaction;
 
     /// The local operations that a check needs.
     interface LocalState {
         /// Hashes the keys as of the newest revision, which takes a while, on another thread.
         void hash(Callback<KvHash> callback);
+
+        /// Returns the hashes of the compactions after a revision, newest first.
+        List<KvHash> compactionHashes(long afterRevision);
 
         void linearize(Callback<Long> callback);
 
@@ -103,7 +113,7 @@ public final class CorruptionCheck {
             tellWhyNot(own, peerHash);
             return false;
         }
-        if (hash.getHash() == own.hash()) {
+        if (hash.getHash() == own.hash() || !isComparable(own)) {
             return false;
         }
         var peer = id(peerHash.member().id());
@@ -177,7 +187,7 @@ public final class CorruptionCheck {
         }
     }
 
-    private static boolean suspicious(KvHash before, KvHash after, long member, HashKVResponse hash) {
+    private boolean suspicious(KvHash before, KvHash after, long member, HashKVResponse hash) {
         boolean suspicious = false;
         long revision = hash.getHeader().getRevision();
         if (revision > after.revision()) {
@@ -190,12 +200,71 @@ public final class CorruptionCheck {
                     + ", expected at most " + after.compactRevision());
             suspicious = true;
         }
-        if (hash.getCompactRevision() == before.compactRevision() && hash.getHash() != before.hash()) {
+        if (hash.getCompactRevision() == before.compactRevision()
+                && hash.getHash() != before.hash()
+                && isComparable(before)) {
             LOG.warning("hash " + unsigned(hash.getHash()) + " at revision " + before.revision() + " from member "
                     + id(member) + ", expected hash " + unsigned(before.hash()));
             suspicious = true;
         }
         return suspicious;
+    }
+
+    private boolean isComparable(KvHash own) {
+        return !own.ambiguous()
+                || !Feature.EMPTY_STORE_HASH_SKIPPED.in(members.get().version());
+    }
+
+    // ---- compaction hashes ----
+
+    /// Compares the compaction hashes that not all members have confirmed, unless another member leads or the last
+    /// comparison is not over.
+    public void compactionRound() {
+        if (localState.leads() && comparingCompactions.compareAndSet(false, true)) {
+            var _ = compareCompactions(localState.compactionHashes(agreedCompaction))
+                    .whenComplete((_, _) -> comparingCompactions.set(false));
+        }
+    }
+
+    /// Goes back from the newest compaction until one shows a mismatch or all members confirm one.
+    private CompletableFuture<Void> compareCompactions(List<KvHash> newestFirst) {
+        if (newestFirst.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var own = newestFirst.getFirst();
+        return ask(own.revision())
+                .thenCompose(all -> compareCompactions(
+                        isConclusive(own, all) ? List.of() : newestFirst.subList(1, newestFirst.size())));
+    }
+
+    /// Raises the alarm for the members outside the majority, or for member 0 if no hash has a majority.
+    private boolean isConclusive(KvHash own, List<PeerHash> all) {
+        var byHash = new TreeMap<Integer, List<Long>>();
+        byHash.put(own.hash(), new ArrayList<>(List.of(memberId)));
+        int compared = 0;
+        for (var peerHash : all) {
+            var hash = peerHash.hash();
+            if (hash != null && hash.getCompactRevision() == own.compactRevision()) {
+                byHash.computeIfAbsent(hash.getHash(), _ -> new ArrayList<>())
+                        .add(peerHash.member().id());
+                compared++;
+            }
+        }
+        if (byHash.size() == 1) {
+            if (compared == all.size()) {
+                agreedCompaction = own.revision();
+                LOG.info("successfully checked hash on whole cluster at revision " + own.revision());
+            }
+            return compared == all.size();
+        }
+        byHash.forEach((hash, ids) -> LOG.error("Detected compaction hash mismatch at revision " + own.revision()
+                + ": members " + ids.stream().map(CorruptionCheck::id).toList() + " have hash " + unsigned(hash)));
+        if (byHash.values().removeIf(ids -> ids.size() > (all.size() + 1) / 2)) {
+            byHash.values().forEach(ids -> ids.forEach(localState::raiseCorrupt));
+        } else {
+            localState.raiseCorrupt(0);
+        }
+        return true;
     }
 
     // ---- how it is asked ----

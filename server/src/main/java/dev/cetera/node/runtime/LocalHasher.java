@@ -13,6 +13,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
+import java.util.List;
 
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
 ///
@@ -36,6 +37,11 @@ final class LocalHasher implements CorruptionCheck.LocalState {
                 case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
             }
         });
+    }
+
+    @Override
+    public List<KvHash> compactionHashes(long afterRevision) {
+        return engine.machine().store().compactionHashes().after(afterRevision);
     }
 
     @Override

@@ -119,6 +119,15 @@ public final class MemberRuntime implements AutoCloseable {
             LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");
             scheduler.every(check::round, Math.max(1, TimeUnit.NANOSECONDS.toMillis(checkNanos)));
         }
+        if (config.settings().gate("CompactHashCheck")) {
+            scheduler.every(
+                    check::compactionRound,
+                    Math.max(
+                            1,
+                            config.settings()
+                                    .duration("compact-hash-check-time")
+                                    .toMillis()));
+        }
     }
 
     /// The value of a duration flag for which 0 selects a default.

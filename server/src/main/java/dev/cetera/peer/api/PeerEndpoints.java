@@ -309,6 +309,9 @@ public final class PeerEndpoints {
         if (hash.getCompactRevision() != 0) {
             out.append(",\"compact_revision\":").append(hash.getCompactRevision());
         }
+        if (hash.getHashRevision() != 0) {
+            out.append(",\"hash_revision\":").append(hash.getHashRevision());
+        }
         return out.append('}').toString();
     }
 }

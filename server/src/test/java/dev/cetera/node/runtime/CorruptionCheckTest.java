@@ -17,6 +17,7 @@ import dev.cetera.node.StartException;
 import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
+import dev.cetera.version.Version;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CorruptionCheckTest {
     private static final long SELF = 0xa1;
@@ -49,7 +52,7 @@ class CorruptionCheckTest {
                         Member.of(B, List.of("http://b:1", "http://b:2"), "b"),
                         Member.of(C, List.of("http://c:1"), "c")),
                 Set.of(),
-                null);
+                Version.parse("3.6.0"));
         var config = SteppedEngine.Settings.DEFAULTS.config("a", "http://a:1");
         check = new CorruptionCheck(SELF, () -> members, others, own, config);
     }
@@ -75,6 +78,43 @@ class CorruptionCheckTest {
 
     private void refuses(long member, PeerException why) {
         others.answers.put(member, CompletableFuture.failedFuture(why));
+    }
+
+    // ---- compaction hashes ----
+
+    @ParameterizedTest
+    @CsvSource({"7, 7, ''", "7, 8, c1", "8, 8, a1", "8, 9, 0"})
+    void aCompactionHashOutsideTheMajorityRaisesTheAlarm(int ofB, int ofC, String accused) {
+        selfIs(new KvHash(7, 100, 50));
+        says(B, ofB, 120, 50);
+        says(C, ofC, 120, 50);
+        check.compactionRound();
+        assertThat(String.join(" ", own.alarms.stream().map(Long::toHexString).toList()))
+                .isEqualTo(accused);
+    }
+
+    @Test
+    void olderCompactionsAreComparedUntilAllMembersConfirmOne() {
+        selfIs(new KvHash(9, 110, 100), new KvHash(7, 100, 50), new KvHash(5, 50, -1));
+        says(B, 7, 120, 50);
+        says(C, 7, 120, 50);
+        check.compactionRound();
+        check.compactionRound();
+        own.leads = false;
+        check.compactionRound();
+        assertThat(others.asked).containsExactly("b1@110", "c1@110", "b1@100", "c1@100", "b1@110", "c1@110");
+        assertThat(own.alarms).isEmpty();
+    }
+
+    @Test
+    void anAmbiguousHashIsNotCompared() {
+        var ambiguous = new KvHash(7, 100, 50, true);
+        selfIs(ambiguous, ambiguous, ambiguous);
+        says(B, 8, 100, 50);
+        says(C, 7, 100, 50);
+        check.initial().join();
+        check.round();
+        assertThat(own.alarms).isEmpty();
     }
 
     // ---- before it serves ----
@@ -224,6 +264,13 @@ class CorruptionCheckTest {
         @Override
         public void hash(Callback<KvHash> callback) {
             callback.done(hashes.remove());
+        }
+
+        @Override
+        public List<KvHash> compactionHashes(long afterRevision) {
+            return hashes.stream()
+                    .filter(hash -> hash.revision() > afterRevision)
+                    .toList();
         }
 
         @Override

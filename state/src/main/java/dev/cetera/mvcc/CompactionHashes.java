@@ -1,0 +1,33 @@
+package dev.cetera.mvcc;
+
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The hashes computed by this member's last compactions. They are kept in memory only, as in etcd. Guarded by its own
+/// lock.
+public final class CompactionHashes {
+    /// As in etcd.
+    private static final int KEPT = 10;
+
+    private final TreeMap<Long, KvHash> byRevision = new TreeMap<>();
+
+    CompactionHashes() {}
+
+    /// Returns the hash of the compaction at a revision, or null.
+    public synchronized @Nullable KvHash at(long revision) {
+        return byRevision.get(revision);
+    }
+
+    /// Returns the hashes of the compactions after a revision, newest first.
+    public synchronized List<KvHash> after(long revision) {
+        return List.copyOf(byRevision.tailMap(revision, false).descendingMap().values());
+    }
+
+    synchronized void add(KvHash hash) {
+        byRevision.put(hash.revision(), hash);
+        if (byRevision.size() > KEPT) {
+            byRevision.remove(byRevision.firstKey());
+        }
+    }
+}
