@@ -63,6 +63,13 @@ public final class ClusterSimulation {
     /// Of clusters that can be downgraded, one in so many is, in the middle of the faults.
     private static final int ONCE_DOWNGRADED = 3;
 
+    /// Of clusters that can have learners, one in so many gets one before the faults.
+    private static final int ONCE_WITH_LEARNER = 3;
+
+    private static final List<String> LEASE_GATES = List.of(
+            "LeaseCheckpoint=false", "LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=true");
+
+    private final long seed;
     private final Version release;
     private final boolean downgrades;
     private final int founders;
@@ -100,6 +107,7 @@ public final class ClusterSimulation {
     private boolean leaving;
 
     private ClusterSimulation(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
+        this.seed = seed;
         this.founders = members == 3 && Math.floorMod(seed, WITH_ONE_MORE) == WITH_ONE_MORE - 1 ? 4 : members;
         this.lastIsLate = founders > 2 && Math.floorMod(seed, WITHOUT_ONE) == 1;
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
@@ -187,8 +195,16 @@ public final class ClusterSimulation {
         if (random.nextBoolean()) {
             eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
         }
+        if (Feature.LEARNERS.in(release) && random.nextInt(ONCE_WITH_LEARNER) == 0) {
+            // The strict reconfiguration check needs steady connections.
+            eventQueue.runUntil(Math.max(eventQueue.now(), 6 * EventQueue.SECOND));
+            faultSchedule.addLearner();
+        }
         faultSchedule.begin();
         faultSchedule.clearNames();
+        if (Feature.LEARNERS.in(release)) {
+            faultSchedule.promoteLearners();
+        }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
         if (random.nextInt(ONCE_COMPACTED) == 0) {
             compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
@@ -276,6 +292,8 @@ public final class ClusterSimulation {
                 .add("events", "snapshots", network.snapshots())
                 .add("events", "members changed", configurations - founders)
                 .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
+                .add("events", "promotions", referenceLog.promotions())
+                .add("events", "lease checkpoints", referenceLog.checkpoints())
                 .add("releases", release.shortText(), 1)
                 .add("events", "reads probed", probes.answered())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
@@ -349,7 +367,14 @@ public final class ClusterSimulation {
                         .withPreVote(simLimits.preVote())
                         .withChecks(false, simLimits.checkNanos()))
                 .withShrinking(SimLimits.SHRINKING)
-                .withSettings(Settings.DEFAULTS.with("initial-cluster-release", release.shortText()));
+                .withSettings(Settings.DEFAULTS
+                        .with("initial-cluster-release", release.shortText())
+                        .with("feature-gates", gates(name)));
+    }
+
+    /// Members differ in their gates, so that leaders meet checkpoints that they would not have proposed or stored.
+    private String gates(String name) {
+        return LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
     }
 
     /// A member that comes later is told who the others are.
@@ -479,6 +504,11 @@ public final class ClusterSimulation {
         @Override
         public Host another() {
             return found();
+        }
+
+        @Override
+        public Version release() {
+            return release;
         }
 
         @Override

@@ -4,6 +4,8 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Fault;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -70,6 +72,9 @@ final class FaultSchedule {
 
         /// A new host, which is no member yet.
         Host another();
+
+        /// The release with which the cluster began.
+        Version release();
 
         /// Whether the log says that it is a member.
         boolean isToRun(Host host);
@@ -430,11 +435,21 @@ final class FaultSchedule {
         }
         changing();
         var added = faultTarget.another();
-        operators.add(through, added, () -> {
+        boolean asLearner = Feature.LEARNERS.in(faultTarget.release()) && random.nextInt(3) != 0;
+        operators.add(through, added, asLearner, () -> {
             changing = false;
             addAgain(added);
         });
         return true;
+    }
+
+    /// Adds a learner before the faults begin, so that it meets many of them.
+    void addLearner() {
+        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
+        if (isWell(up)) {
+            changing();
+            operators.add(up.get(random.nextInt(up.size())), faultTarget.another(), true, () -> changing = false);
+        }
     }
 
     /// Another operator adds the same process as another member, and asks nobody whether that is wise. Only while
@@ -453,7 +468,8 @@ final class FaultSchedule {
     /// Never from a pair: whoever is left could wait for the vote of the other one for ever.
     private boolean remove(Host through, List<Host> up) {
         var victim = up.get(random.nextInt(up.size()));
-        if (!isWell(up) || referenceLog.members().size() <= 3) {
+        boolean isLearner = referenceLog.learners().contains(victim.memberId());
+        if (!isWell(up) || (!isLearner && referenceLog.voters().size() <= 3)) {
             return false;
         }
         changing();
@@ -464,7 +480,10 @@ final class FaultSchedule {
     /// A member moves to its other address, or back, or gets both.
     private boolean move(Host through, List<Host> up) {
         var member = up.get(random.nextInt(up.size()));
-        if (!isWell(up)) {
+        // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
+        boolean mayRace = Feature.UPDATE_REPLACES_LEARNER_MARK.in(faultTarget.release())
+                && referenceLog.learners().contains(member.memberId());
+        if (!isWell(up) || mayRace) {
             return false;
         }
         changing();
@@ -473,6 +492,21 @@ final class FaultSchedule {
         var urls = List.of(List.of(one), List.of(other), List.of(one, other), List.of(other, one));
         operators.move(through, member, urls.get(random.nextInt(urls.size())), () -> changing = false);
         return true;
+    }
+
+    /// Requests the promotion of each learner through any member: now and then during the faults, and persistently
+    /// afterwards.
+    void promoteLearners() {
+        eventQueue.in(EventQueue.SECOND / 2 + span(500), () -> {
+            var serving = faultTarget.hosts().stream()
+                    .filter(host -> host.services() != null)
+                    .toList();
+            if (!serving.isEmpty() && (over || random.nextInt(6) == 0)) {
+                var through = serving.get(random.nextInt(serving.size()));
+                referenceLog.learners().forEach(learner -> operators.promote(through, learner));
+            }
+            promoteLearners();
+        });
     }
 
     private void changing() {
@@ -499,7 +533,7 @@ final class FaultSchedule {
 
     /// Only befalls one of three or more that are all well: without it there still is a quorum.
     private boolean rot(Host host, List<Host> up) throws IOException {
-        if (!isWell(up) || referenceLog.members().size() < 3) {
+        if (!isWell(up) || referenceLog.voters().size() < 3) {
             return false;
         }
         changing();
@@ -523,7 +557,7 @@ final class FaultSchedule {
         if (!up.isEmpty()) {
             var through = up.get(random.nextInt(up.size()));
             if (removed) {
-                operators.add(through, successor, () -> {});
+                operators.add(through, successor, false, () -> {});
             } else {
                 operators.remove(through, lost, () -> {});
             }

@@ -1,6 +1,5 @@
 package dev.cetera.lab.sim;
 
-import dev.cetera.version.Feature;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
@@ -20,6 +19,7 @@ import dev.cetera.node.engine.InFlightCounts;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -188,6 +188,9 @@ final class FinalChecks {
     String unsettled() {
         if (!referenceLog.suspects().isEmpty()) {
             return referenceLog.suspects() + " are said to be damaged";
+        }
+        if (!referenceLog.learners().isEmpty()) {
+            return "the learners " + referenceLog.learners() + " are not promoted";
         }
         var running = members();
         if (running.size() != referenceLog.members().size()) {

@@ -379,6 +379,7 @@ final class Host implements SimChannel.Target {
         if (checkNanos > 0) {
             var check = CorruptionCheck.of(opened, serving().longWork());
             every(checkNanos, _ -> check.round());
+            every(checkNanos, _ -> check.compactionRound());
         }
         wake();
         environment.turned(this);

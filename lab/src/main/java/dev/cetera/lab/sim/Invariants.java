@@ -175,6 +175,9 @@ final class Invariants implements LogView.Listener {
         if (!stands) {
             return; // it has waited for the disk, and its sender follows somebody by now
         }
+        ReferenceLog.check(
+                !host.engine().membership().isLearner(status.id()),
+                () -> host + " is a learner, and stands for election in term " + request.term());
         long known = Math.min(status.commit(), referenceLog.lastIndex());
         for (long index = host.engine().appliedIndex() + 1; index <= known; index++) {
             checkApplied(host, referenceLog.entry(index), "stands for election in term " + request.term());
@@ -267,9 +270,9 @@ final class Invariants implements LogView.Listener {
                 Math.max(host.engine().appliedIndex(), host.engine().machine().membershipIndex());
         var voters = host.engine().confState().voters();
         ReferenceLog.check(
-                index > referenceLog.lastIndex() || Set.copyOf(voters).equals(referenceLog.membersAt(index)),
+                index > referenceLog.lastIndex() || Set.copyOf(voters).equals(referenceLog.votersAt(index)),
                 () -> host + " starts at entry " + index + " with the voters " + voters + ", not "
-                        + referenceLog.membersAt(index));
+                        + referenceLog.votersAt(index));
     }
 
     /// A member has started: what it told others before must be there.

@@ -9,6 +9,7 @@ import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
@@ -61,12 +62,19 @@ final class Operators {
         ask(through, MaintenanceGrpc.getAlarmMethod(), request, _ -> {});
     }
 
-    void add(Host through, Host added, Runnable whenDone) {
-        trace.add(through.name, "is to add", added.name);
+    void add(Host through, Host added, boolean asLearner, Runnable whenDone) {
+        trace.add(through.name, asLearner ? "is to add the learner" : "is to add", added.name);
         var request = MemberAddRequest.newBuilder()
                 .addPeerURLs(Host.peerUrl(added.name))
+                .setIsLearner(asLearner)
                 .build();
         ask(through, ClusterGrpc.getMemberAddMethod(), request, _ -> whenDone.run());
+    }
+
+    void promote(Host through, long learner) {
+        trace.add(through.name, "is to promote", Long.toHexString(learner));
+        var request = MemberPromoteRequest.newBuilder().setID(learner).build();
+        ask(through, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
     }
 
     void remove(Host through, Host removed, Runnable whenDone) {

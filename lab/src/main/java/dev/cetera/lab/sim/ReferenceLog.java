@@ -1,6 +1,7 @@
 package dev.cetera.lab.sim;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -11,6 +12,7 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeResponse;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
@@ -77,7 +79,16 @@ final class ReferenceLog {
     private record HeldView(int life, View view) {}
 
     /// The state after applying one entry.
-    private record AppliedState(long revision, long compacted, Set<Long> leases, Set<Long> members, AuthModel access) {}
+    ///
+    /// @param storedCheckpoints the leases whose checkpoint every member must have in its backend
+    private record AppliedState(
+            long revision,
+            long compacted,
+            Set<Long> leases,
+            Set<Long> storedCheckpoints,
+            Set<Long> members,
+            Set<Long> learners,
+            AuthModel access) {}
 
     /// All state of a member at one index, as far as others must have the same.
     private record State(
@@ -126,6 +137,10 @@ final class ReferenceLog {
     private AuthModel authModel = AuthModel.NOBODY;
     private @Nullable Version clusterVersion;
     private Set<Long> members = Set.of();
+    private Set<Long> learners = Set.of();
+    private int promotions;
+    private final Set<Long> storedCheckpoints = new HashSet<>();
+    private int checkpoints;
     private final Map<Long, List<String>> peerUrls = new TreeMap<>();
     private @Nullable Version downgradeTarget;
 
@@ -158,7 +173,8 @@ final class ReferenceLog {
 
     ReferenceLog(Listener listener) {
         this.listener = listener;
-        moments.add(new AppliedState(model.revision(), model.compacted(), Set.of(), members, authModel));
+        moments.add(new AppliedState(
+                model.revision(), model.compacted(), Set.of(), Set.of(), members, learners, authModel));
     }
 
     Model model() {
@@ -175,12 +191,43 @@ final class ReferenceLog {
         return members;
     }
 
+    /// The members that are learners.
+    Set<Long> learners() {
+        return learners;
+    }
+
+    /// The members that are not learners.
+    Set<Long> voters() {
+        return without(members, learners);
+    }
+
+    /// The voters after the entry at `index`.
+    Set<Long> votersAt(long index) {
+        var state = moments.get((int) index);
+        return without(state.members(), state.learners());
+    }
+
+    private static Set<Long> without(Set<Long> all, Set<Long> some) {
+        var rest = new TreeSet<>(all);
+        rest.removeAll(some);
+        return rest;
+    }
+
+    int promotions() {
+        return promotions;
+    }
+
+    /// Lease checkpoints in the log, not counting those that clear one.
+    int checkpoints() {
+        return checkpoints;
+    }
+
     /// Where each of them is reached.
     Collection<List<String>> peerUrls() {
         return Collections.unmodifiableCollection(peerUrls.values());
     }
 
-    /// Those that somebody may still count by, the newest at the end.
+    /// The sets of voters that a member may still count by, the newest at the end.
     Collection<Set<Long>> configurations() {
         return configurations;
     }
@@ -189,11 +236,6 @@ final class ReferenceLog {
     boolean wasPublished(String name, List<String> clientUrls) {
         var urls = String.join("\",\"", clientUrls);
         return published.contains("{\"name\":\"" + name + "\",\"clientURLs\":[\"" + urls + "\"]}");
-    }
-
-    /// Who was one after the entry at `index`.
-    Set<Long> membersAt(long index) {
-        return moments.get((int) index).members();
     }
 
     /// As many as there ever were at a time.
@@ -286,7 +328,15 @@ final class ReferenceLog {
                 () -> who + " knows as committed " + entry + ", and nobody committed " + (committed.size() + 1));
         committed.add(entry);
         apply(entry);
-        moments.add(new AppliedState(model.revision(), model.compacted(), leases(), members, authModel));
+        storedCheckpoints.retainAll(model.leases().keySet());
+        moments.add(new AppliedState(
+                model.revision(),
+                model.compacted(),
+                leases(),
+                Set.copyOf(storedCheckpoints),
+                members,
+                learners,
+                authModel));
         return true;
     }
 
@@ -342,6 +392,10 @@ final class ReferenceLog {
     }
 
     private void apply(InternalRaftRequest request) {
+        if (request.hasLeaseCheckpoint()) {
+            request.getLeaseCheckpoint().getCheckpointsList().forEach(this::checkpoint);
+            return;
+        }
         if (request.hasAlarm()) {
             change(request.getAlarm());
             return;
@@ -369,6 +423,17 @@ final class ReferenceLog {
         if (request.hasLeaseRevoke() && outcome instanceof Outcome.Done) {
             leasesRevoked++;
             endedLeases.add(new EndedLease(request.getLeaseRevoke().getID(), committed.size()));
+        }
+    }
+
+    private void checkpoint(LeaseCheckpoint checkpoint) {
+        check(Feature.LEASE_CHECKPOINTS.in(clusterVersion), () -> "a lease checkpoint at version " + clusterVersion);
+        boolean clears = checkpoint.getRemainingTTL() == 0;
+        checkpoints += clears ? 0 : 1;
+        if (!clears && Feature.LEASE_CHECKPOINTS_PERSISTED.in(clusterVersion)) {
+            storedCheckpoints.add(checkpoint.getID());
+        } else {
+            storedCheckpoints.remove(checkpoint.getID());
         }
     }
 
@@ -450,18 +515,32 @@ final class ReferenceLog {
     private void reconfigure(Entry entry) throws MalformedException {
         var change = RaftCodec.decodeConfChange(entry.data());
         var now = new TreeSet<>(members);
+        var votersBefore = voters();
+        var learnersNow = new TreeSet<>(learners);
         switch (change.type()) {
             case ADD_NODE, ADD_LEARNER -> {
+                if (context(change).has("isPromote")) {
+                    promotions += learnersNow.remove(change.nodeId()) ? 1 : 0;
+                    break;
+                }
+                boolean isLearner = change.type() == ConfChange.Type.ADD_LEARNER;
+                if (isLearner && !learners.isEmpty()) {
+                    break; // refused: the limit is one
+                }
                 // Two operators may add the same process at once; then it is one member.
                 var urls = peerUrls(change);
                 boolean isNew = peerUrls.values().stream().noneMatch(taken -> !Collections.disjoint(taken, urls));
                 if (isNew && now.add(change.nodeId())) {
                     peerUrls.put(change.nodeId(), urls);
+                    if (isLearner) {
+                        learnersNow.add(change.nodeId());
+                    }
                     listener.memberAdded(urls.getFirst());
                 }
             }
             case REMOVE_NODE -> {
                 peerUrls.remove(change.nodeId());
+                learnersNow.remove(change.nodeId());
                 if (now.remove(change.nodeId())) {
                     listener.memberRemoved(change.nodeId());
                 }
@@ -474,18 +553,23 @@ final class ReferenceLog {
                 }
             }
         }
-        if (!now.equals(members)) {
-            members = now;
-            configurations.add(now);
+        members = now;
+        learners = learnersNow;
+        if (!voters().equals(votersBefore)) {
+            configurations.add(voters());
             if (configurations.size() > CONFIGURATIONS) {
                 configurations.remove();
             }
         }
     }
 
+    private static JsonObject context(ConfChange change) {
+        return JsonParser.parseString(new String(change.context(), StandardCharsets.UTF_8))
+                .getAsJsonObject();
+    }
+
     private static List<String> peerUrls(ConfChange change) {
-        var member = JsonParser.parseString(new String(change.context(), StandardCharsets.UTF_8));
-        return member.getAsJsonObject().getAsJsonArray("peerURLs").asList().stream()
+        return context(change).getAsJsonArray("peerURLs").asList().stream()
                 .map(JsonElement::getAsString)
                 .toList();
     }
@@ -514,6 +598,13 @@ final class ReferenceLog {
         check(
                 ids.equals(appliedState.members()),
                 () -> host + " has members " + ids + " after entry " + index + ", not " + appliedState.members());
+        ids.removeIf(id -> !machine.members().now().isLearner(id));
+        check(
+                ids.equals(appliedState.learners()),
+                () -> host + " has learners " + ids + " after entry " + index + ", not " + appliedState.learners());
+        check(
+                appliedState.storedCheckpoints().stream().allMatch(machine.leases()::isCheckpointed),
+                () -> host + " has lost the checkpoint of a lease after entry " + index);
         var authSnapshot = machine.accounts().now();
         check(
                 authSnapshot.enabled() == appliedState.access().enabled()

@@ -91,7 +91,10 @@ record SimLimits(
                 random.nextBoolean() ? 64 << 20 : 3_000 + random.nextInt(20_000),
                 // Leaders of etcd keep none back, so members have to do with what is half compacted.
                 random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.compactingNanos() : 0,
-                new StateLimits(store, leases, random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : 300));
+                new StateLimits(
+                        store,
+                        leases.withCheckpointSeconds(1),
+                        random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : 300));
     }
 
     /// Puts an empty database where a new member looks for its own, as if a first start had been cut short on a

@@ -40,6 +40,7 @@ final class ErrorClassifier {
         // The queue of what is committed and not yet applied is too long.
         NOTHING_DONE.put(Refusal.TOO_MANY_REQUESTS, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NO_MEMORY, Reason.NOT_PROPOSED);
+        NOTHING_DONE.put(Refusal.NOT_SUPPORTED_FOR_LEARNER, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.NOT_CAPABLE, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.TXN_NEEDS_NEWER_CLUSTER, Reason.NOT_PROPOSED);
         // Said before anything else to whom asks for it in the metadata. Renewals are another matter, see below.

@@ -40,7 +40,14 @@ class ClusterSimulationTest {
         for (var kind : FaultSchedule.Kind.values()) {
             assertThat(sum.of("faults", kind.name())).as("faults %s", kind).isPositive();
         }
-        for (var event : List.of("elections", "snapshots", "members changed", "leases ended", "downgrades")) {
+        for (var event : List.of(
+                "elections",
+                "snapshots",
+                "members changed",
+                "leases ended",
+                "promotions",
+                "lease checkpoints",
+                "downgrades")) {
             assertThat(sum.of("events", event)).as(event).isPositive();
         }
         assertThat(sum.of("events", "crashes")).isGreaterThan(SEEDS);
