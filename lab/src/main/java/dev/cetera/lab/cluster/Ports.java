@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /// The kernel's own choice won't do for that: it comes from the range that outgoing connections take theirs
 /// from. Members dial one that is down ten times a second, so that sooner or later one of them would hold its
 /// port, or even be connected to itself.
-final class Ports {
+public final class Ports {
     /// Below the ephemeral ports of Linux (32768) and of IANA (49152).
     private static final int FIRST = 12_000;
 
@@ -23,7 +23,7 @@ final class Ports {
     private Ports() {}
 
     /// Holds a port until the caller closes it, right before the server wants it; or takes connections itself.
-    static ServerSocket hold() throws IOException {
+    public static ServerSocket hold() throws IOException {
         IOException last = new IOException("no free port");
         for (int i = 0; i < ATTEMPTS; i++) {
             int port = ThreadLocalRandom.current().nextInt(FIRST, END);

@@ -1,0 +1,109 @@
+package dev.cetera.lab.interop;
+
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.Await;
+import dev.cetera.tls.TestAuthority;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/// A real kube-apiserver on loopback, and an HTTP client with full permissions for it.
+final class ApiServer implements AutoCloseable {
+    private static final String TOKEN = "test-token";
+
+    private final Process process;
+    private final Path log;
+    private final String url;
+    private final HttpClient http;
+
+    /// Starts it.
+    ///
+    /// @param signed the certificate for its own port and for the store
+    ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store) throws IOException, GeneralSecurityException {
+        int port;
+        try (var free = Ports.hold()) {
+            port = free.getLocalPort();
+        }
+        url = "https://127.0.0.1:" + port;
+        log = directory.resolve("kube-apiserver.log");
+        http = HttpClient.newBuilder().sslContext(trusting(authority)).build();
+        var tokens = Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,1,system:masters\n");
+        process = new ProcessBuilder(
+                        ReferencePrograms.path("kubernetes-server", "kube-apiserver").toString(),
+                        "--etcd-servers=" + store,
+                        "--etcd-cafile=" + authority.file(),
+                        "--etcd-certfile=" + signed.certificate(),
+                        "--etcd-keyfile=" + signed.key(),
+                        "--bind-address=127.0.0.1",
+                        "--advertise-address=127.0.0.1",
+                        "--endpoint-reconciler-type=none",
+                        "--secure-port=" + port,
+                        "--tls-cert-file=" + signed.certificate(),
+                        "--tls-private-key-file=" + signed.key(),
+                        "--token-auth-file=" + tokens,
+                        "--service-account-issuer=https://kubernetes.default.svc",
+                        "--service-account-key-file=" + signed.certificate(),
+                        "--service-account-signing-key-file=" + signed.key(),
+                        "--service-cluster-ip-range=10.96.0.0/24")
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+    }
+
+    private static SSLContext trusting(TestAuthority authority) throws IOException, GeneralSecurityException {
+        var roots = KeyStore.getInstance(KeyStore.getDefaultType());
+        roots.load(null, null);
+        roots.setCertificateEntry("ca", authority.certificate());
+        var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(roots);
+        var context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+
+    void awaitReady() throws IOException {
+        Await.await("kube-apiserver is ready", Duration.ofMinutes(3), () -> !process.isAlive() || get("/readyz").equals("ok"));
+        if (!process.isAlive()) {
+            throw new AssertionError("kube-apiserver ended:\n" + Files.readString(log));
+        }
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create(url + path)).header("Authorization", "Bearer " + TOKEN).timeout(Duration.ofSeconds(30));
+    }
+
+    String get(String path) throws IOException, InterruptedException {
+        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofString()).body();
+    }
+
+    Stream<String> watch(String path) throws IOException, InterruptedException {
+        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofLines()).body();
+    }
+
+    /// Returns the HTTP status.
+    int post(String path, String json) throws IOException, InterruptedException {
+        var request = request(path).header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(json));
+        return http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+    }
+
+    String log() throws IOException {
+        return Files.readString(log);
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+        http.shutdownNow();
+    }
+}

@@ -1,0 +1,87 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// A real kube-apiserver on members that have kubeadm's flags and mutual TLS.
+@Tag("interop")
+class KubernetesInteropTest {
+    private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+    private static final int OBJECTS = 20;
+    private static final int OBJECT_BYTES = 50_000;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void listsComeFromTheCacheAndASecondMemberJoinsAsALearner() throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var cluster = evidence.closing(Cluster.encrypted(
+                new ClusterTls(authority.file(), signed.certificate(), signed.key()),
+                evidence.directory(),
+                1,
+                "--snapshot-count=10000",
+                "--feature-gates=InitialCorruptCheck=true",
+                "--watch-progress-notify-interval=5s"));
+        var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
+        cluster.start(List.of(cetera));
+        var first = cluster.member(0);
+        var api = evidence.closing(new ApiServer(evidence.directory(), authority, signed, first.endpoint()));
+        api.awaitReady();
+        cluster.eventually("the default namespace exists", () -> create(api, "object-0") == 201);
+        for (int i = 1; i < OBJECTS; i++) {
+            assertThat(create(api, "object-" + i)).isEqualTo(201);
+        }
+
+        try (var events = api.watch(CONFIG_MAPS + "?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&timeoutSeconds=30")) {
+            var initial = events.limit(OBJECTS + 1).toList();
+            assertThat(initial.subList(0, OBJECTS)).allMatch(event -> event.startsWith("{\"type\":\"ADDED\""));
+            assertThat(initial.getLast()).contains("k8s.io/initial-events-end");
+        }
+
+        double sent = sentBytes(first);
+        for (int i = 0; i < 10; i++) {
+            assertThat(api.get(CONFIG_MAPS)).contains("object-" + (OBJECTS - 1));
+        }
+        assertThat(sentBytes(first) - sent).as("bytes that ten consistent lists read from the store").isLessThan(OBJECTS * OBJECT_BYTES);
+
+        var second = cluster.addLearner("second", first);
+        second.launch(Program.underTest());
+        cluster.promote(second, first);
+        second.awaitHealthy(Cluster.PATIENCE);
+        assertThat(second.get("/readyz").body()).isEqualTo("ok\n");
+        assertThat(cluster.status(second).getVersion()).startsWith("3.6.");
+        assertThat(create(api, "after-promotion")).isEqualTo(201);
+
+        // The gRPC client logs a warning for every connection that the API server itself closes while it starts.
+        assertThat(api.log().lines())
+                .filteredOn(line -> line.matches("[WEF]\\d{4} .*|\\{\"level\":\"(warn|error).*") || line.contains("RequestWatchProgress"))
+                .filteredOn(line -> !line.contains("operation was canceled") && !line.contains("context canceled"))
+.filteredOn(line -> !line.contains("Skipping API"))
+                .noneMatch(line -> line.matches("(?i).*(etcd|storage|cacher|grpc|RequestWatchProgress).*"));
+    }
+
+    private static int create(ApiServer api, String name) throws Exception {
+        return api.post(CONFIG_MAPS, "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"v\":\"" + "x".repeat(OBJECT_BYTES) + "\"}}");
+    }
+
+    private static double sentBytes(Member member) throws Exception {
+        var name = "etcd_network_client_grpc_sent_bytes_total ";
+        var line = member.get("/metrics").body().lines().filter(each -> each.startsWith(name)).findFirst().orElseThrow();
+        return Double.parseDouble(line.substring(name.length()));
+    }
+}
