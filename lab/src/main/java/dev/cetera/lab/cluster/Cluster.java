@@ -2,6 +2,7 @@ package dev.cetera.lab.cluster;
 
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
@@ -194,6 +195,15 @@ public final class Cluster implements AutoCloseable {
 
     /// Adds a member under a new name, through a running one, and gives it back; not started. It will join.
     public Member add(String name, Member through) throws IOException {
+        return add(name, through, false);
+    }
+
+    /// As [#add], for a learner.
+    public Member addLearner(String name, Member through) throws IOException {
+        return add(name, through, true);
+    }
+
+    private Member add(String name, Member through, boolean learner) throws IOException {
         Member added = Member.in(root, name, clusterTls);
         // Refused while a member was connected for less than five seconds; known when an earlier try got through.
         eventually(name + " is added", () -> {
@@ -202,6 +212,7 @@ public final class Cluster implements AutoCloseable {
                         .cluster(CHANGE)
                         .memberAdd(MemberAddRequest.newBuilder()
                                 .addPeerURLs(added.peerUrl())
+                                .setIsLearner(learner)
                                 .build());
             }
             return idOf(added, through) != 0;
@@ -221,6 +232,21 @@ public final class Cluster implements AutoCloseable {
                 .findFirst()
                 .orElseThrow()
                 .name();
+    }
+
+    /// Promotes a learner through a voter, and waits until the learner has applied the promotion.
+    public void promote(Member learner, Member through) {
+        // Refused until the learner has caught up.
+        eventually(learner.name() + " is promoted", () -> {
+            if (status(learner).getIsLearner()) {
+                var _ = direct(through)
+                        .cluster(CHANGE)
+                        .memberPromote(MemberPromoteRequest.newBuilder()
+                                .setID(idOf(learner, through))
+                                .build());
+            }
+            return !status(learner).getIsLearner();
+        });
     }
 
     /// Removes `member` through another one. Its process, if it runs, is expected to end by itself.
