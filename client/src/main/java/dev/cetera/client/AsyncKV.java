@@ -1,7 +1,10 @@
 package dev.cetera.client;
 
+import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// The asynchronous form of [KV], and the interface that key-value wrappers (namespace, ordering, leasing) implement.
 ///
@@ -64,6 +67,11 @@ public interface AsyncKV {
     /// Deletes a key or a range.
     default CompletableFuture<DeleteResponse> delete(KeyRange keys) {
         return delete(Op.delete(keys));
+    }
+
+    /// The asynchronous form of [KV#stream]. The default implementation reads the range with one [#get(Op.Get)].
+    default CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
+        return ChainedFuture.of(get(get), whole -> RangeStreamCall.deliver(whole, chunks));
     }
 
     /// Executes an operation of any type.

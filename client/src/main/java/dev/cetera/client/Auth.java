@@ -1,5 +1,6 @@
 package dev.cetera.client;
 
+import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AuthDisableRequest;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
@@ -9,6 +10,7 @@ import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleListRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthStatusRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserDeleteRequest;
@@ -31,6 +33,11 @@ public final class Auth {
 
     /// The response to a request that returns only a header.
     public record DoneResponse(Header header) {}
+
+    /// The state of authentication.
+    ///
+    /// @param authRevision the revision of users and roles, unsigned; every change of them raises it
+    public record StatusResponse(Header header, boolean enabled, long authRevision) {}
 
     /// The roles granted to a user.
     public record UserResponse(Header header, List<String> roles) {
@@ -82,6 +89,16 @@ public final class Auth {
     /// Disables authentication.
     public DoneResponse disable() {
         return CallInvoker.await(async().disable());
+    }
+
+    /// Returns whether authentication is enabled. Requires Cetera, or etcd 3.5 or later.
+    public StatusResponse status() {
+        return CallInvoker.await(async().status());
+    }
+
+    /// Creates a user who can authenticate only with the common name of a client certificate.
+    public DoneResponse addUserWithoutPassword(String name) {
+        return CallInvoker.await(async().addUserWithoutPassword(name));
     }
 
     /// Creates a user with a password.
@@ -181,6 +198,28 @@ public final class Auth {
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
                     answer -> new DoneResponse(Protos.header(answer.getHeader())));
+        }
+
+        /// The asynchronous form of [Auth#addUserWithoutPassword].
+        public CompletableFuture<DoneResponse> addUserWithoutPassword(String name) {
+            return calls.call(
+                    AuthGrpc.getUserAddMethod(),
+                    AuthUserAddRequest.newBuilder()
+                            .setName(name)
+                            .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
+                            .build(),
+                    RetryPolicy.IF_NOT_SENT,
+                    answer -> new DoneResponse(Protos.header(answer.getHeader())));
+        }
+
+        /// The asynchronous form of [Auth#status].
+        public CompletableFuture<StatusResponse> status() {
+            return calls.call(
+                    AuthGrpc.getAuthStatusMethod(),
+                    AuthStatusRequest.getDefaultInstance(),
+                    RetryPolicy.ALWAYS,
+                    answer -> new StatusResponse(
+                            Protos.header(answer.getHeader()), answer.getEnabled(), answer.getAuthRevision()));
         }
 
         /// The asynchronous form of [Auth#user].

@@ -43,7 +43,13 @@ public final class ClientBuilder {
     ///
     /// @throws IllegalArgumentException if there are no such records
     public ClientBuilder endpointsOf(String domain) {
-        return endpoints(SrvLookup.endpoints(domain, ""));
+        return endpointsOf(domain, "");
+    }
+
+    /// Like [#endpointsOf(String)] for one of several clusters in a domain: `-serviceName` is appended to the service
+    /// of each record, as in `_etcd-client-ssl-NAME._tcp`.
+    public ClientBuilder endpointsOf(String domain, String serviceName) {
+        return endpoints(SrvLookup.endpoints(domain, serviceName));
     }
 
     /// Sets the credentials with which the client authenticates.

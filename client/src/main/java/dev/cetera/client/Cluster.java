@@ -60,9 +60,14 @@ public final class Cluster {
         return new Cluster(calls.within(timeout));
     }
 
-    /// Lists the members.
+    /// Lists the members with a linearizable read, which needs a quorum. etcd before 3.5 reads locally instead.
     public ListResponse list() {
         return CallInvoker.await(async().list());
+    }
+
+    /// Lists the members as one member knows them. This works without a quorum, and the result may be stale.
+    public ListResponse listSerializable() {
+        return CallInvoker.await(async().listSerializable());
     }
 
     /// Adds a voting member with the given peer URLs.
@@ -96,9 +101,18 @@ public final class Cluster {
 
         /// The asynchronous form of [Cluster#list].
         public CompletableFuture<ListResponse> list() {
+            return list(MemberListRequest.newBuilder().setLinearizable(true).build());
+        }
+
+        /// The asynchronous form of [Cluster#listSerializable].
+        public CompletableFuture<ListResponse> listSerializable() {
+            return list(MemberListRequest.getDefaultInstance());
+        }
+
+        private CompletableFuture<ListResponse> list(MemberListRequest request) {
             return calls.call(
                     ClusterGrpc.getMemberListMethod(),
-                    MemberListRequest.newBuilder().setLinearizable(true).build(),
+                    request,
                     RetryPolicy.ALWAYS,
                     answer -> new ListResponse(Protos.header(answer.getHeader()), members(answer.getMembersList())));
         }

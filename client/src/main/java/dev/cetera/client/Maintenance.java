@@ -4,6 +4,7 @@ import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.DefragmentRequest;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
@@ -14,6 +15,7 @@ import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// The Maintenance service. An operation on a single member takes its endpoint, which must be one of the client's.
@@ -63,6 +65,20 @@ public final class Maintenance {
         }
     }
 
+    /// The status of a member, with the fields of etcd 3.6. Older members leave those empty or 0. This is a separate
+    /// record because a new component in [StatusResponse] would break record patterns.
+    ///
+    /// @param storageVersion the schema version of the backend, such as `3.6.0`
+    /// @param dbSizeQuota the backend quota in bytes
+    /// @param downgradeTarget the target version while a downgrade is enabled
+    public record DetailedStatusResponse(
+            StatusResponse status, String storageVersion, long dbSizeQuota, Optional<String> downgradeTarget) {}
+
+    /// The response to a downgrade request.
+    ///
+    /// @param clusterVersion the cluster version at the time of the request, such as `3.6`
+    public record DowngradeResponse(Header header, String clusterVersion) {}
+
     /// A response with only a header, which etcd 3.3 omits.
     public record DoneResponse(Header header) {}
 
@@ -75,6 +91,11 @@ public final class Maintenance {
     ///
     /// @param hash the unsigned hash of the keys and values up to a revision
     public record HashKvResponse(Header header, int hash, long compactRevision) {}
+
+    /// A hash of the key-value store, with the field of etcd 3.6.
+    ///
+    /// @param hashRevision the revision up to which the member hashed; 0 from members that do not report it
+    public record DetailedHashKvResponse(HashKvResponse hashKv, long hashRevision) {}
 
     /// Returns the asynchronous form of this service.
     public Async async() {
@@ -106,6 +127,11 @@ public final class Maintenance {
         return CallInvoker.await(async().status(endpoint));
     }
 
+    /// Returns the status of the member at `endpoint`, with its storage version, quota and downgrade.
+    public DetailedStatusResponse detailedStatus(String endpoint) {
+        return CallInvoker.await(async().detailedStatus(endpoint));
+    }
+
     /// Defragments the backend of the member at `endpoint`.
     public DoneResponse defragment(String endpoint) {
         return CallInvoker.await(async().defragment(endpoint));
@@ -121,6 +147,26 @@ public final class Maintenance {
     /// @param revision the revision to hash up to; 0 for the current one
     public HashKvResponse hashKv(String endpoint, long revision) {
         return CallInvoker.await(async().hashKv(endpoint, revision));
+    }
+
+    /// Like [#hashKv], and also returns the revision that was hashed.
+    public DetailedHashKvResponse detailedHashKv(String endpoint, long revision) {
+        return CallInvoker.await(async().detailedHashKv(endpoint, revision));
+    }
+
+    /// Checks that the cluster can be downgraded to `version`, such as `3.5`, and changes nothing.
+    public DowngradeResponse validateDowngrade(String version) {
+        return CallInvoker.await(async().validateDowngrade(version));
+    }
+
+    /// Starts a downgrade to `version`, which must be one minor version below the cluster version.
+    public DowngradeResponse enableDowngrade(String version) {
+        return CallInvoker.await(async().enableDowngrade(version));
+    }
+
+    /// Cancels the downgrade in progress.
+    public DowngradeResponse cancelDowngrade() {
+        return CallInvoker.await(async().cancelDowngrade());
     }
 
     /// Transfers leadership to another member. `endpoint` must be the leader's.
@@ -195,22 +241,17 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#status].
         public CompletableFuture<StatusResponse> status(String endpoint) {
+            return ChainedFuture.of(detailedStatus(endpoint), DetailedStatusResponse::status);
+        }
+
+        /// The asynchronous form of [Maintenance#detailedStatus].
+        public CompletableFuture<DetailedStatusResponse> detailedStatus(String endpoint) {
             return calls.at(endpoint)
                     .call(
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
-                            answer -> new StatusResponse(
-                                    Protos.header(answer.getHeader()),
-                                    answer.getVersion(),
-                                    answer.getDbSize(),
-                                    answer.getLeader(),
-                                    answer.getRaftIndex(),
-                                    answer.getRaftTerm(),
-                                    answer.getRaftAppliedIndex(),
-                                    answer.getErrorsList(),
-                                    answer.getDbSizeInUse(),
-                                    answer.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER));
+                            Maintenance::statusOf);
         }
 
         /// The asynchronous form of [Maintenance#defragment].
@@ -235,13 +276,49 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#hashKv].
         public CompletableFuture<HashKvResponse> hashKv(String endpoint, long revision) {
+            return ChainedFuture.of(detailedHashKv(endpoint, revision), DetailedHashKvResponse::hashKv);
+        }
+
+        /// The asynchronous form of [Maintenance#detailedHashKv].
+        public CompletableFuture<DetailedHashKvResponse> detailedHashKv(String endpoint, long revision) {
             return calls.at(endpoint)
                     .call(
                             MaintenanceGrpc.getHashKVMethod(),
                             HashKVRequest.newBuilder().setRevision(revision).build(),
                             RetryPolicy.ALWAYS,
-                            answer -> new HashKvResponse(
-                                    Protos.header(answer.getHeader()), answer.getHash(), answer.getCompactRevision()));
+                            answer -> new DetailedHashKvResponse(
+                                    new HashKvResponse(
+                                            Protos.header(answer.getHeader()),
+                                            answer.getHash(),
+                                            answer.getCompactRevision()),
+                                    answer.getHashRevision()));
+        }
+
+        /// The asynchronous form of [Maintenance#validateDowngrade].
+        public CompletableFuture<DowngradeResponse> validateDowngrade(String version) {
+            return downgrade(DowngradeRequest.DowngradeAction.VALIDATE, version, RetryPolicy.ALWAYS);
+        }
+
+        /// The asynchronous form of [Maintenance#enableDowngrade].
+        public CompletableFuture<DowngradeResponse> enableDowngrade(String version) {
+            return downgrade(DowngradeRequest.DowngradeAction.ENABLE, version, RetryPolicy.IF_NOT_SENT);
+        }
+
+        /// The asynchronous form of [Maintenance#cancelDowngrade].
+        public CompletableFuture<DowngradeResponse> cancelDowngrade() {
+            return downgrade(DowngradeRequest.DowngradeAction.CANCEL, "", RetryPolicy.IF_NOT_SENT);
+        }
+
+        private CompletableFuture<DowngradeResponse> downgrade(
+                DowngradeRequest.DowngradeAction action, String version, RetryPolicy retryPolicy) {
+            return calls.call(
+                    MaintenanceGrpc.getDowngradeMethod(),
+                    DowngradeRequest.newBuilder()
+                            .setAction(action)
+                            .setVersion(version)
+                            .build(),
+                    retryPolicy,
+                    answer -> new DowngradeResponse(Protos.header(answer.getHeader()), answer.getVersion()));
         }
 
         /// The asynchronous form of [Maintenance#moveLeader].
@@ -253,6 +330,26 @@ public final class Maintenance {
                             RetryPolicy.ALWAYS,
                             answer -> new DoneResponse(Protos.header(answer.getHeader())));
         }
+    }
+
+    private static DetailedStatusResponse statusOf(dev.cetera.api.etcdserverpb.StatusResponse answer) {
+        var status = new StatusResponse(
+                Protos.header(answer.getHeader()),
+                answer.getVersion(),
+                answer.getDbSize(),
+                answer.getLeader(),
+                answer.getRaftIndex(),
+                answer.getRaftTerm(),
+                answer.getRaftAppliedIndex(),
+                answer.getErrorsList(),
+                answer.getDbSizeInUse(),
+                answer.getIsLearner() ? Cluster.Role.LEARNER : Cluster.Role.VOTER);
+        var downgrade = answer.getDowngradeInfo();
+        return new DetailedStatusResponse(
+                status,
+                answer.getStorageVersion(),
+                answer.getDbSizeQuota(),
+                downgrade.getEnabled() ? Optional.of(downgrade.getTargetVersion()) : Optional.empty());
     }
 
     private static AlarmsResponse alarms(AlarmResponse answer) {

@@ -2,15 +2,32 @@ package dev.cetera.client;
 
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.client.transport.ChainedFuture;
 import dev.cetera.client.transport.RetryPolicy;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// The members' own keys and values.
 record RemoteKV(CallInvoker calls) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
         return calls.call(KVGrpc.getRangeMethod(), Protos.range(get), RetryPolicy.ALWAYS, Protos::got);
+    }
+
+    @Override
+    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
+        var result = new ChainedFuture<GetResponse>();
+        var streamed = new RangeStreamCall(calls, Protos.range(get), chunks);
+        result.then(streamed.start(), result::succeed, failure -> {
+            if (streamed.isUnsupported()) {
+                result.then(get(get), whole -> result.succeed(RangeStreamCall.deliver(whole, chunks)));
+            } else {
+                result.fail(failure);
+            }
+        });
+        return result;
     }
 
     @Override

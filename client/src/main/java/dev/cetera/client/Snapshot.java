@@ -33,6 +33,7 @@ public final class Snapshot extends InputStream {
     private ByteString current = ByteString.EMPTY;
     private int at;
     private volatile long remaining = -1;
+    private volatile String storageVersion = "";
     private boolean ended;
 
     /// A chunk of data, or the end of the stream: normal, or with a failure.
@@ -58,6 +59,12 @@ public final class Snapshot extends InputStream {
     /// member does not count the checksum.
     public long remaining() {
         return remaining;
+    }
+
+    /// Returns the storage version of the snapshot, such as `3.6.0`. It is empty before any data has arrived, and for
+    /// clusters older than 3.6.
+    public String storageVersion() {
+        return storageVersion;
     }
 
     /// Writes the whole snapshot to `file`, which must not exist, and closes this stream. On failure, the partial file
@@ -146,6 +153,9 @@ public final class Snapshot extends InputStream {
         public void message(StreamCall<SnapshotRequest, SnapshotResponse> from, SnapshotResponse answer) {
             begun = true;
             remaining = answer.getRemainingBytes();
+            if (!answer.getVersion().isEmpty()) {
+                storageVersion = answer.getVersion();
+            }
             pieces.add(new Chunk(answer.getBlob(), false, null));
         }
 

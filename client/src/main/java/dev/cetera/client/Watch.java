@@ -72,6 +72,13 @@ public final class Watch {
                 .begin(signal -> started(new Watcher(hub(option), keys, option, signal)));
     }
 
+    /// Asks the members for an immediate progress notification, which goes to each watch that has
+    /// [WatchOption#withProgress]. A member ignores the request while one of the client's watches is catching up,
+    /// as does etcd before 3.4. Releases before 3.4.25 and 3.5.8 may send the notification ahead of earlier events.
+    public void requestProgress() {
+        hubs.values().forEach(WatchMultiplexer::requestProgress);
+    }
+
     /// Runs `task` later, or as soon as the client is closed.
     void later(Runnable task, Duration wait) {
         calls.transport().afterPause(task, wait.toNanos());

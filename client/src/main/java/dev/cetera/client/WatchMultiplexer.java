@@ -3,6 +3,7 @@ package dev.cetera.client;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.WatchCancelRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchProgressRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
@@ -37,6 +38,9 @@ final class WatchMultiplexer {
     private static final List<String> OLD_TOKENS =
             List.of("etcdserver: revision of auth store is old", Refusal.USER_EMPTY.text());
 
+    /// The watch ID in the response to a progress request.
+    private static final long ALL_WATCHES = -1;
+
     private final CallInvoker calls;
     private final SerialExecutor serial;
 
@@ -47,6 +51,9 @@ final class WatchMultiplexer {
     private @Nullable StreamCall<WatchRequest, WatchResponse> stream;
     private @Nullable StreamCall<?, ?> failed;
     private boolean open;
+    /// A progress request waits until all watches are created, so that its response reaches them too.
+    private boolean progressWanted;
+
     private boolean pausing;
     private boolean closed;
     private long pauseNanos = FIRST_PAUSE_NANOS;
@@ -88,6 +95,13 @@ final class WatchMultiplexer {
         });
     }
 
+    void requestProgress() {
+        serial.execute(() -> {
+            progressWanted = true;
+            makeNext();
+        });
+    }
+
     /// Where what the user does next doesn't hold up other watches.
     Executor executor() {
         return calls.transport().executor();
@@ -125,6 +139,11 @@ final class WatchMultiplexer {
             making = next;
             stream.send(
                     WatchRequest.newBuilder().setCreateRequest(next.request()).build());
+        } else if (progressWanted) {
+            progressWanted = false;
+            stream.send(WatchRequest.newBuilder()
+                    .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                    .build());
         }
     }
 
@@ -163,6 +182,14 @@ final class WatchMultiplexer {
             made(answer);
             return;
         }
+        if (answer.getWatchId() == ALL_WATCHES && !answer.getCanceled()) {
+            for (var each : List.copyOf(byId.values())) {
+                if (each.requestedProgress(Protos.header(answer.getHeader()))) {
+                    pause(each);
+                }
+            }
+            return;
+        }
         var watcher = byId.get(answer.getWatchId());
         if (watcher == null) {
             return; // on its way when the watch was taken off
@@ -183,10 +210,15 @@ final class WatchMultiplexer {
             full = watcher.progress(header);
         }
         if (full) {
-            takeOff(watcher);
-            if (watcher.caughtUpMeanwhile()) {
-                want(watcher);
-            }
+            pause(watcher);
+        }
+    }
+
+    /// Cancels a watch on the member until its consumer has caught up.
+    private void pause(Watcher watcher) {
+        takeOff(watcher);
+        if (watcher.caughtUpMeanwhile()) {
+            want(watcher);
         }
     }
 

@@ -171,6 +171,14 @@ final class Watcher implements Watching {
                 && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
     }
 
+    /// Unlike [#progress], this leaves the resume revision alone: older etcd releases respond to a progress request
+    /// before they have sent all events, which a resumed watch would then skip.
+    boolean requestedProgress(Header header) {
+        return option.progress() == WatchOption.Progress.TOLD
+                && pieces.isEmpty()
+                && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
+    }
+
     /// @param next where a member must go on once the batch is in the queue, and not before
     private boolean offer(WatchBatch batch, long bytes, long next) {
         if (released) {

@@ -17,12 +17,18 @@ import dev.cetera.client.transport.ChainedFuture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// Renames on the way out and on the way back.
 record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
         return ChainedFuture.of(all.get(outer(get)), this::inner);
+    }
+
+    @Override
+    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
+        return all.stream(outer(get), chunk -> chunks.accept(inner(chunk)));
     }
 
     @Override
