@@ -149,6 +149,58 @@ public enum Feature {
     /// `/version` and Status report the storage version, and Status the quota and the downgrade.
     STORAGE_STATUS(since("3.6.0")),
 
+    // ---- by the output release of ceteractl ----
+
+    /// `member list` shows whether a member is a learner, and `endpoint status` also its applied index and errors.
+    CTL_LEARNER_COLUMNS(since("3.4.0")),
+
+    /// Errors about arguments end without a period, and `get` has a new one.
+    CTL_REVISED_USAGE_ERRORS(since("3.4.0")),
+
+    /// `endpoint health` prints healthy endpoints to standard output.
+    CTL_HEALTH_ON_STDOUT(since("3.5.0")),
+
+    /// `endpoint health` counts an active alarm as unhealthy.
+    CTL_HEALTH_ALARMS(since("3.5.0")),
+
+    /// `member list` is linearizable by default.
+    CTL_LINEARIZABLE_MEMBER_LIST(since("3.5.0")),
+
+    /// `--hex` applies to the IDs in the JSON of `member list`.
+    CTL_HEX_MEMBER_LIST(since("3.5.0")),
+
+    /// `lock` exits with the code of its command.
+    CTL_LOCK_EXIT_CODE(since("3.5.0")),
+
+    /// The JSON of `txn` has `response_put` instead of `ResponsePut`, and so on.
+    CTL_PROTO_NAMES_IN_TXN(since("3.5.0")),
+
+    /// `snapshot restore` reports a data directory as not empty, instead of as existing.
+    CTL_NOT_EMPTY_ERROR(since("3.5.0")),
+
+    /// Status, hash and snapshot outputs have the storage version, quota, downgrade and hashed revision, and
+    /// `snapshot status` counts live keys instead of rows.
+    CTL_STORAGE_COLUMNS(since("3.6.0")),
+
+    /// In the `fields` format, `--hex` applies to IDs, and a header omits revision 0.
+    CTL_HEX_FIELDS(since("3.6.0")),
+
+    /// `member add` mentions a learner and `defrag` its duration. `role get` shows the root role's implicit
+    /// permissions, and no empty prefix.
+    CTL_DETAILED_MESSAGES(since("3.6.0")),
+
+    /// `del KEY END` without `--range` warns and waits two seconds.
+    CTL_RANGE_DELETE_WARNING(since("3.6.0")),
+
+    /// `make-mirror` splits a revision into transactions of 128 operations by default.
+    CTL_MIRROR_TXN_LIMIT(since("3.6.0")),
+
+    /// `--hex` applies to the IDs in the JSON of all `member` commands.
+    CTL_HEX_MEMBER_CHANGES(since("3.7.0")),
+
+    /// Tables are drawn with box-drawing characters.
+    CTL_BOX_TABLES(since("3.7.0")),
+
     // ---- by the release of a peer ----
 
     /// The peer protocol that this program speaks.

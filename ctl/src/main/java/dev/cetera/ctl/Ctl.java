@@ -10,10 +10,10 @@ import dev.cetera.ctl.line.UsageException;
 import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
-import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.disk.IoErrors;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.List;
 
@@ -74,12 +74,12 @@ public final class Ctl {
 
     private int act(Command.Action<Session> action, CommandLine<Session> line, List<String> arguments) {
         try (var session = new Session(line, arguments, terminal)) {
-            GlobalFlags.fromEnvironment(line.flags(), terminal.environment(), this::warn);
             try {
+                session.readEnvironment(this::warn);
                 action.run(session);
                 return ExitCode.SUCCESS.code();
             } catch (CommandException e) {
-                return explained(e, session);
+                return explained(revised(e, session), session);
             } catch (EtcdException e) {
                 return explained(new CommandException(ExitCode.ERROR, RpcException.told(e)), session);
             }
@@ -91,6 +91,16 @@ public final class Ctl {
         } catch (Exception e) {
             return failed(new CommandException(ExitCode.ERROR, e.toString()));
         }
+    }
+
+    private static CommandException revised(CommandException failure, Session session) {
+        var message = String.valueOf(failure.getMessage());
+        if (failure.exit() != ExitCode.BAD_ARGUMENTS
+                || !message.endsWith(".")
+                || !session.has(Feature.CTL_REVISED_USAGE_ERRORS)) {
+            return failure;
+        }
+        return CommandException.badArguments(message.substring(0, message.length() - 1));
     }
 
     /// Scripts look for the error in the last line; what may be the reason stands before it.
@@ -108,7 +118,7 @@ public final class Ctl {
         if (!failure.isTold()) {
             terminal.err().println("Error: " + failure.getMessage());
         }
-        return failure.exit().code();
+        return failure.code();
     }
 
     private int help(List<String> words) {

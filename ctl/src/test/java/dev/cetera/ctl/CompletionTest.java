@@ -38,7 +38,7 @@ class CompletionTest {
 
     @Test
     void bashOffersTheFlagsOfTheCommandAndTheirValues() throws IOException {
-        assertThat(offered("ceteractl", "get", "a", "--p")).isEqualTo("--prefix --print-value-only");
+        assertThat(offered("ceteractl", "get", "a", "--p")).isEqualTo("--password --prefix --print-value-only");
         assertThat(offered("ceteractl", "get", "-w", "")).isEqualTo("fields json protobuf simple table");
         assertThat(offered("ceteractl", "get", "--write-out", "=", "j")).isEqualTo("json");
         assertThat(offered("ceteractl", "--user", "")).isEmpty();

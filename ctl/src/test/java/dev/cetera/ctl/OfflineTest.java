@@ -7,14 +7,23 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.disk.Disk;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.mvcc.Store;
+import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Revision;
+import dev.cetera.snap.Snapshots;
 import dev.cetera.testkit.Await;
+import dev.cetera.v2.V2Store;
 import dev.cetera.wal.Wal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -255,6 +264,152 @@ class OfflineTest {
         }
         var again = CommandResult.line("snapshot", "restore", file, "--data-dir", path("new"));
         assertThat(again).isEqualTo(new CommandResult(3, "", "Error: data-dir \"" + path("new") + "\" exists\n"));
+    }
+
+    @Test
+    void aNewVolumeIsRestoredIntoAndAnyOtherContentIsRefused() throws Exception {
+        var file = snapshot(0).toString();
+        Files.createDirectories(directory.resolve("empty"));
+        Files.createDirectories(directory.resolve("volume/lost+found"));
+        Files.createDirectories(directory.resolve("wal/lost+found"));
+        Files.createDirectories(directory.resolve("killed/member.restoring/snap/db"));
+        Files.createDirectories(directory.resolve("used/other"));
+
+        for (var target : List.of("empty", "killed")) {
+            assertThat(CommandResult.line("snapshot", "restore", file, "--data-dir", path(target))
+                            .code())
+                    .isZero();
+            assertThat(directory.resolve(target).toFile().list()).containsExactly("member");
+        }
+        assertThat(CommandResult.line(
+                                "snapshot", "restore", file, "--data-dir", path("volume"), "--wal-dir", path("wal"))
+                        .code())
+                .isZero();
+        assertThat(directory.resolve("volume").toFile().list()).containsExactlyInAnyOrder("member", "lost+found");
+        assertThat(directory.resolve("wal/lost+found")).exists();
+        assertThat(Wal.validSnapshots(Disk.real(), directory.resolve("wal"))).contains(new Wal.SnapshotMark(1, 1));
+
+        assertThat(CommandResult.line(
+                        Map.of("CETERACTL_OUTPUT_RELEASE", "3.5"),
+                        "snapshot",
+                        "restore",
+                        file,
+                        "--data-dir",
+                        path("used")))
+                .isEqualTo(new CommandResult(
+                        3, "", "Error: data-dir \"" + path("used") + "\" not empty or could not be read\n"));
+        assertThat(CommandResult.line(
+                        "snapshot", "restore", file, "--data-dir", path("second"), "--wal-dir", path("wal")))
+                .isEqualTo(new CommandResult(3, "", "Error: wal-dir \"" + path("wal") + "\" exists\n"));
+        assertThat(Wal.exists(Disk.real(), directory.resolve("wal"))).isTrue();
+    }
+
+    @Test
+    void aFailedRestoreLeavesNothing() throws Exception {
+        var copied = database("copied", 10, 0).toString();
+        var garbage =
+                Files.write(directory.resolve("garbage"), new byte[1 << 14]).toString();
+        var volume = Files.createDirectory(directory.resolve("volume"));
+        var failures = List.of(
+                List.of(copied),
+                List.of(snapshot(1).toString()),
+                List.of(garbage, "--skip-hash-check"),
+                List.of(copied, "--skip-hash-check", "--bump-revision=" + Long.MAX_VALUE, "--mark-compacted"),
+                List.of(copied, "--skip-hash-check", "--bump-revision=1"));
+        for (var failure : failures) {
+            for (var target : List.of("volume", "volume/a/b")) {
+                var line = new ArrayList<>(
+                        List.of("snapshot", "restore", "--data-dir", path(target), "--wal-dir", path("w/w")));
+                line.addAll(failure);
+                assertThat(CommandResult.line(line.toArray(String[]::new)).code())
+                        .as("%s", line)
+                        .isNotZero();
+                assertThat(volume).isEmptyDirectory();
+                assertThat(directory.resolve("w")).doesNotExist();
+            }
+        }
+        assertThat(CommandResult.line("snapshot", "restore", copied, "--data-dir", path("volume"), "--skip-hash-check")
+                        .code())
+                .isZero();
+    }
+
+    @Test
+    void aBumpedRevisionLoadsAsCompacted() throws Exception {
+        var file = snapshot(0).toString();
+        assertThat(CommandResult.line(
+                                "snapshot",
+                                "restore",
+                                file,
+                                "--data-dir",
+                                path("new"),
+                                "--bump-revision=100",
+                                "--mark-compacted")
+                        .code())
+                .isZero();
+
+        var database = snap("new").resolve("db");
+        var offline = CommandResult.line("hashkv", database.toString()).out();
+        try (var backend = Backend.open(Disk.real(), database)) {
+            assertThat(Store.restore(backend).store().hashKv(0)).isInstanceOfSatisfying(Outcome.Done.class, done -> {
+                var hash = (KvHash) done.value();
+                assertThat(offline).isEqualTo(Integer.toUnsignedString(hash.hash()) + ", 110, 110\n");
+            });
+            assertThat(backend.get(Bucket.MEMBERS, "8e9e05c52164694d".getBytes(UTF_8)))
+                    .isNotNull();
+            assertThat(backend.get(Bucket.META, MetaKey.TERM.bytes())).isNull();
+        }
+    }
+
+    @Test
+    void v2ContentIsFoundInTheWalAndInTheSnapshot() throws Exception {
+        var version = Request.newBuilder()
+                .setMethod("PUT")
+                .setPath("/0/version")
+                .setVal("3.5.0")
+                .build()
+                .toByteArray();
+        log("clean", version);
+        log("requests", version, set("/a", "1"));
+        log("keys", version, version);
+        var store = new V2Store();
+        var _ = store.set("/1/a", "1");
+        new Snapshots(Disk.real(), snap("keys"), (_, _) -> {})
+                .save(new Snapshot(new SnapshotMeta(1, 1, ConfState.of(List.of(1L))), store.save()));
+        try (var log = Wal.open(Disk.real(), snap("keys").resolveSibling("wal"), Wal.SnapshotMark.NONE, (_, _) -> {})
+                .wal()) {
+            log.saveSnapshot(new Wal.SnapshotMark(1, 1));
+        }
+
+        assertThat(CommandResult.line("check", "v2store", "--data-dir", path("clean")))
+                .isEqualTo(new CommandResult(0, "No custom content found in both v2store and WAL records.\n", ""));
+        assertThat(CommandResult.line("check", "v2store", "--data-dir", path("requests")))
+                .isEqualTo(new CommandResult(1, "", "Error: detected custom v2 content in WAL records\n"));
+        assertThat(CommandResult.line("check", "v2store", "--data-dir", path("keys")))
+                .isEqualTo(new CommandResult(1, "", "Error: detected custom content in v2store\n"));
+        assertThat(CommandResult.line("check", "v2store", "--data-dir", path("nosuch"))
+                        .code())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void theWaitForALockedBackendEndsWithTheTimeout() throws IOException {
+        try (var _ = Backend.open(Disk.real(), database("m", 1, 0))) {
+            assertThat(CommandResult.line("defrag", "--data-dir", path("m"), "--timeout=1ms")
+                            .err())
+                    .contains("timed out waiting for the lock");
+        }
+    }
+
+    @Test
+    void theFlagForTheOutputReleaseOverridesTheVariable() {
+        var environment = Map.of("CETERACTL_OUTPUT_RELEASE", "3.6");
+        assertThat(CommandResult.line(environment, "version").out()).endsWith("API version: 3.6\n");
+        assertThat(CommandResult.line(environment, "version", "--output-release=3.4")
+                        .out())
+                .endsWith("API version: 3.4\n");
+        assertThat(CommandResult.line("version", "--output-release=3.2"))
+                .isEqualTo(new CommandResult(
+                        4, "", "Error: unsupported output release \"3.2\": expected 3.3 to 3.7, or latest\n"));
     }
 
     private static String permissions(Path file) {

@@ -1,6 +1,7 @@
 package dev.cetera.wal;
 
 import dev.cetera.disk.DiskFile;
+import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.HardState;
 import dev.cetera.raftpb.ProtoWriter;
@@ -59,6 +60,12 @@ final class FrameBuffer {
 
     void mark(Wal.SnapshotMark mark) {
         WalCodec.write(head.clear(), mark);
+        frame(RecordType.SNAPSHOT, head.size(), Entry.NO_DATA);
+    }
+
+    void mark(Wal.SnapshotMark mark, ConfState configuration) {
+        WalCodec.write(head.clear(), mark);
+        head.bytes(3, RaftCodec.encode(configuration));
         frame(RecordType.SNAPSHOT, head.size(), Entry.NO_DATA);
     }
 

@@ -1,6 +1,7 @@
 package dev.cetera.wal;
 
 import dev.cetera.disk.Disk;
+import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.HardState;
 import java.io.Closeable;
@@ -209,6 +210,16 @@ public final class Wal implements Closeable {
     public void saveSnapshot(SnapshotMark mark) throws IOException {
         requireUsable();
         frames.mark(mark);
+        lastIndex = Math.max(lastIndex, mark.index());
+        unsynced = true;
+        sync();
+    }
+
+    /// Like [#saveSnapshot(SnapshotMark)], with the configuration that etcd 3.5 and later put in the record. Every
+    /// release reads both forms.
+    public void saveSnapshot(SnapshotMark mark, ConfState configuration) throws IOException {
+        requireUsable();
+        frames.mark(mark, configuration);
         lastIndex = Math.max(lastIndex, mark.index());
         unsynced = true;
         sync();

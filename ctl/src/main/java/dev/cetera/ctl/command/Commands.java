@@ -4,6 +4,7 @@ import dev.cetera.ctl.command.auth.AuthCommands;
 import dev.cetera.ctl.command.auth.RoleCommands;
 import dev.cetera.ctl.command.auth.UserCommands;
 import dev.cetera.ctl.command.cluster.CheckCommands;
+import dev.cetera.ctl.command.cluster.DowngradeCommands;
 import dev.cetera.ctl.command.cluster.EndpointCommands;
 import dev.cetera.ctl.command.cluster.MaintenanceCommands;
 import dev.cetera.ctl.command.cluster.MemberCommands;
@@ -17,7 +18,9 @@ import dev.cetera.ctl.command.kv.WatchCommand;
 import dev.cetera.ctl.command.storage.DefragCommand;
 import dev.cetera.ctl.command.storage.MigrateCommand;
 import dev.cetera.ctl.command.storage.SnapshotCommands;
+import dev.cetera.ctl.command.storage.V2StoreCheckCommand;
 import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.line.Help;
 import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
 import java.util.List;
@@ -56,7 +59,13 @@ public final class Commands {
                     AuthCommands.AUTH,
                     UserCommands.USER,
                     RoleCommands.ROLE,
-                    CheckCommands.CHECK,
+                    CheckCommands.with(V2StoreCheckCommand.V2STORE),
+                    DowngradeCommands.DOWNGRADE,
+                    SnapshotCommands.HASHKV,
+                    Command.of(
+                            "options",
+                            "Lists the global flags",
+                            session -> session.terminal().out().print(Help.globalOptions(GlobalFlags.ALL))),
                     CompletionCommand.COMPLETION,
                     HELP));
 

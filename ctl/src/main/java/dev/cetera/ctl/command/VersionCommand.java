@@ -11,8 +11,8 @@ public final class VersionCommand {
 
     static final Command<Session> COMMAND =
             Command.of("version", "Prints the compatible etcdctl and API versions", session -> {
-                session.say("etcdctl version: " + VERSION);
-                session.say("API version: " + API_VERSION);
+                session.say("etcdctl version: " + session.outputRelease().text());
+                session.say("API version: " + session.outputRelease().shortText());
             });
 
     private VersionCommand() {}

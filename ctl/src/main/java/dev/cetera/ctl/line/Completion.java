@@ -1,5 +1,7 @@
 package dev.cetera.ctl.line;
 
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,6 +20,9 @@ public final class Completion {
             new Choice("--order", "ASCEND DESCEND"),
             new Choice("--sort-by", "CREATE KEY MODIFY VALUE VERSION"),
             new Choice("--consistency", "l s"),
+            new Choice(
+                    "--output-release",
+                    Releases.ALL.stream().map(Version::shortText).collect(Collectors.joining(" ", "", " latest"))),
             new Choice("--load", "s m l xl"));
 
     private record Choice(String flags, String values) {}

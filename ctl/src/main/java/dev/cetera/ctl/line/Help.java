@@ -44,6 +44,12 @@ public final class Help {
         return page.toString();
     }
 
+    public static String globalOptions(List<Flag> flags) {
+        var page = new StringBuilder();
+        options(page, "GLOBAL OPTIONS", flags);
+        return page.toString();
+    }
+
     private record Row(String left, String right) {}
 
     private static void list(Command<?> group, String above, List<Row> rows) {

@@ -7,12 +7,10 @@ import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.Entry;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
-import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Node;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
-import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -44,17 +42,14 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
         long index = 0;
         long lastV3 = 0;
         try {
-            var start = Wal.SnapshotMark.NONE;
-            var marks = Wal.validSnapshots(disk, walDirectory);
-            var snapshot = new Snapshots(disk, snapDirectory, (level, text) -> {})
-                    .newest(meta -> marks.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
+            var log = MemberLog.read(disk, snapDirectory, walDirectory);
+            var snapshot = log.snapshot();
             if (snapshot != null) {
                 store.recover(snapshot.data());
                 members.load();
                 index = snapshot.meta().index();
-                start = new Wal.SnapshotMark(index, snapshot.meta().term());
             }
-            var replay = Wal.read(disk, walDirectory, start);
+            var replay = log.replay();
             for (var entry : replay.entries()) {
                 if (entry.index() > replay.hardState().commit()) {
                     break;

@@ -4,14 +4,23 @@ import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
 import dev.cetera.api.etcdserverpb.AuthRoleListResponse;
+import dev.cetera.api.etcdserverpb.AuthStatusResponse;
 import dev.cetera.api.etcdserverpb.AuthUserGetResponse;
 import dev.cetera.api.etcdserverpb.AuthUserListResponse;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
 import java.util.stream.Collectors;
 
 /// Formats responses about users and roles.
 public final class AuthPrinter {
     private AuthPrinter() {}
+
+    public static Printable status(AuthStatusResponse answer) {
+        return Printable.of(answer, out -> {
+            out.line("Authentication Status: " + answer.getEnabled());
+            out.line("AuthRevision: " + Long.toUnsignedString(answer.getAuthRevision()));
+        });
+    }
 
     public static Printable user(String name, AuthUserGetResponse answer) {
         return Printable.of(answer, out -> {
@@ -40,9 +49,9 @@ public final class AuthPrinter {
         return Printable.of(answer, out -> {
                     out.line("Role " + name);
                     out.line("KV Read:");
-                    permissions(out, answer, Permission.Type.READ);
+                    permissions(out, name, answer, Permission.Type.READ);
                     out.line("KV Write:");
-                    permissions(out, answer, Permission.Type.WRITE);
+                    permissions(out, name, answer, Permission.Type.WRITE);
                 })
                 .withFields(out -> {
                     Printable.header(out, answer.getHeader());
@@ -54,15 +63,18 @@ public final class AuthPrinter {
                 });
     }
 
-    private static void permissions(Output out, AuthRoleGetResponse answer, Permission.Type type) {
+    private static void permissions(Output out, String role, AuthRoleGetResponse answer, Permission.Type type) {
+        if (role.equals("root") && answer.getPermCount() == 0 && out.has(Feature.CTL_DETAILED_MESSAGES)) {
+            out.line("\t[, <open ended>");
+        }
         for (var each : answer.getPermList()) {
             if (each.getPermType() == type || each.getPermType() == Permission.Type.READWRITE) {
-                out.raw(ByteString.copyFromUtf8("\t").concat(span(each)).concat(ByteString.copyFromUtf8("\n")));
+                out.raw(ByteString.copyFromUtf8("\t").concat(span(each, out)).concat(ByteString.copyFromUtf8("\n")));
             }
         }
     }
 
-    private static ByteString span(Permission each) {
+    private static ByteString span(Permission each, Output out) {
         var key = each.getKey();
         var end = each.getRangeEnd();
         if (end.isEmpty()) {
@@ -72,7 +84,7 @@ public final class AuthPrinter {
         text = end.equals(RangeEnds.NO_END)
                 ? text.concat(ByteString.copyFromUtf8("<open ended>"))
                 : text.concat(end).concat(ByteString.copyFromUtf8(")"));
-        return end.equals(RangeEnds.prefixEnd(key))
+        return end.equals(RangeEnds.prefixEnd(key)) && !(key.isEmpty() && out.has(Feature.CTL_DETAILED_MESSAGES))
                 ? text.concat(ByteString.copyFromUtf8(" (prefix ")).concat(key).concat(ByteString.copyFromUtf8(")"))
                 : text;
     }

@@ -12,11 +12,27 @@ import java.util.List;
 public final class JsonPrinter {
     private final StringBuilder out = new StringBuilder();
     private boolean first = true;
+    private boolean protoOneofNames;
+    private boolean hexIds;
 
     public static String of(Message message) {
         var json = new JsonPrinter();
         json.message(message);
         return json.toString();
+    }
+
+    /// Returns a printer that names the chosen field of a oneof as the proto file does, not as Go does.
+    static JsonPrinter withProtoOneofNames() {
+        var json = new JsonPrinter();
+        json.protoOneofNames = true;
+        return json;
+    }
+
+    /// Returns a printer that writes member and cluster IDs as hexadecimal strings.
+    static JsonPrinter withHexIds() {
+        var json = new JsonPrinter();
+        json.hexIds = true;
+        return json;
     }
 
     /// Begins an object.
@@ -82,7 +98,8 @@ public final class JsonPrinter {
                 if (chosen == null) {
                     raw("null");
                 } else {
-                    open().name(goName(chosen.getName())).value(chosen, message.getField(chosen));
+                    open().name(protoOneofNames ? chosen.getName() : goName(chosen.getName()))
+                            .value(chosen, message.getField(chosen));
                     close();
                 }
             }
@@ -128,6 +145,9 @@ public final class JsonPrinter {
                 yield this;
             }
             case com.google.protobuf.Descriptors.EnumValueDescriptor choice -> raw(choice.getNumber());
+            case Long id
+            when hexIds && List.of("ID", "cluster_id", "member_id").contains(field.getName()) ->
+                raw("\"" + Long.toHexString(id) + "\"");
             case Long number -> field.getType() == FieldDescriptor.Type.UINT64 ? unsigned(number) : raw(number);
             case Integer number ->
                 field.getType() == FieldDescriptor.Type.UINT32 ? raw(Integer.toUnsignedString(number)) : raw(number);

@@ -9,6 +9,8 @@ import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -61,12 +63,18 @@ public final class KeyPrinter {
         answer.getPrevKvsList().forEach(pair -> fields(out, "Prev", pair));
     }
 
-    public static Printable txn(TxnResponse answer) {
-        return Printable.of(answer, out -> simple(out, answer)).withFields(out -> {
-            Printable.header(out, answer.getHeader());
-            out.field("Succeeded", answer.getSucceeded());
-            answer.getResponsesList().forEach(each -> fields(out, each));
-        });
+    public static Printable txn(TxnResponse answer, Version release) {
+        return Printable.of(answer, out -> simple(out, answer))
+                .withFields(out -> {
+                    Printable.header(out, answer.getHeader());
+                    out.field("Succeeded", answer.getSucceeded());
+                    answer.getResponsesList().forEach(each -> fields(out, each));
+                })
+                .withJson(() -> (Feature.CTL_PROTO_NAMES_IN_TXN.in(release)
+                                ? JsonPrinter.withProtoOneofNames()
+                                : new JsonPrinter())
+                        .message(answer)
+                        .toString());
     }
 
     private static void simple(Output out, TxnResponse answer) {
@@ -152,6 +160,6 @@ public final class KeyPrinter {
         out.field(prefix + "ModRevision", pair.getModRevision());
         out.field(prefix + "Version", pair.getVersion());
         out.field(prefix + "Value", GoStrconv.quote(pair.getValue()));
-        out.field(prefix + "Lease", pair.getLease());
+        out.leaseField(prefix + "Lease", pair.getLease());
     }
 }

@@ -110,7 +110,7 @@ public final class LeasePrinter {
                 })
                 .withFields(out -> {
                     Printable.header(out, answer.getHeader());
-                    answer.getLeasesList().forEach(lease -> out.field("ID", lease.getID()));
+                    answer.getLeasesList().forEach(lease -> out.leaseField("ID", lease.getID()));
                 })
                 .withJson(() -> headed(answer.getHeader())
                         .name("leases")
@@ -128,7 +128,7 @@ public final class LeasePrinter {
 
     private static void fields(Output out, ResponseHeader header, long id, long ttl) {
         Printable.header(out, header);
-        out.field("ID", id);
+        out.leaseField("ID", id);
         out.field("TTL", ttl);
     }
 }

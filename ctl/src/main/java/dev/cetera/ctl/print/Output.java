@@ -3,6 +3,9 @@ package dev.cetera.ctl.print;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.io.PrintStream;
 
 /// The destination of a command's result. Keys and values are written as raw bytes. Immutable; lines from different
@@ -11,6 +14,7 @@ public final class Output {
     private final PrintStream stream;
     private final Bytes bytes;
     private final Pairs pairs;
+    private final Version release;
 
     /// How keys and values look.
     public enum Bytes {
@@ -25,13 +29,38 @@ public final class Output {
     }
 
     public Output(PrintStream stream, Bytes bytes, Pairs pairs) {
+        this(stream, bytes, pairs, Releases.DEFAULT);
+    }
+
+    /// @param release the etcdctl release whose columns and texts are printed
+    public Output(PrintStream stream, Bytes bytes, Pairs pairs, Version release) {
+        this.release = release;
         this.stream = stream;
         this.bytes = bytes;
         this.pairs = pairs;
     }
 
     public Output showing(Pairs which) {
-        return new Output(stream, bytes, which);
+        return new Output(stream, bytes, which, release);
+    }
+
+    boolean has(Feature feature) {
+        return feature.in(release);
+    }
+
+    /// Whether `--hex` is set and the output release applies it as `feature` describes.
+    boolean isHex(Feature feature) {
+        return bytes == Bytes.HEX && has(feature);
+    }
+
+    /// Writes a member or cluster ID in the format `fields`.
+    void idField(String name, long id) {
+        field(name, isHex(Feature.CTL_HEX_FIELDS) ? Long.toHexString(id) : Long.toUnsignedString(id));
+    }
+
+    /// Writes a lease ID in the format `fields`.
+    void leaseField(String name, long id) {
+        field(name, isHex(Feature.CTL_HEX_FIELDS) ? HexIds.lease(id) : id);
     }
 
     /// The stream encodes it piece by piece: the JSON of a long list may fill most of the heap.

@@ -3,6 +3,7 @@ package dev.cetera.ctl.print;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.version.Feature;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,7 @@ public record Printable(
                 if (table == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                out.text(table.drawn());
+                out.text(table.drawn(out.has(Feature.CTL_BOX_TABLES) ? Table.Frame.BOX : Table.Frame.ASCII));
             }
             case PROTOBUF -> {
                 if (protobuf == null) {
@@ -85,9 +86,11 @@ public record Printable(
     }
 
     static void header(Output out, ResponseHeader header) {
-        out.field("ClusterID", Long.toUnsignedString(header.getClusterId()));
-        out.field("MemberID", Long.toUnsignedString(header.getMemberId()));
-        out.field("Revision", header.getRevision());
+        out.idField("ClusterID", header.getClusterId());
+        out.idField("MemberID", header.getMemberId());
+        if (header.getRevision() > 0 || !out.has(Feature.CTL_HEX_FIELDS)) {
+            out.field("Revision", header.getRevision());
+        }
         out.field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.rpc;
 
+import dev.cetera.client.transport.CallFailure;
 import dev.cetera.client.transport.CallSettings;
 import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.RetryPolicy;
@@ -8,6 +9,8 @@ import dev.cetera.client.transport.Transport;
 import dev.cetera.client.transport.TransportConfig;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -21,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Connections to a cluster. Every call waits for its answer; any thread may make one.
 public final class Rpc implements AutoCloseable {
-    private static final int SEND_BYTES = 2 << 20;
 
     private final Transport transport;
     private final ExecutorService threads;
@@ -67,10 +69,10 @@ public final class Rpc implements AutoCloseable {
                 target.keepAliveTime(),
                 target.keepAliveTimeout(),
                 TransportConfig.Probing.WITH_OPEN_CALLS,
-                SEND_BYTES,
-                Integer.MAX_VALUE,
+                target.limits().sendBytes(),
+                target.limits().receiveBytes(),
                 threads,
-                Map::of,
+                target::metadata,
                 (method, endpoint, code, nanos, attempts) -> {});
     }
 
@@ -122,6 +124,37 @@ public final class Rpc implements AutoCloseable {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RpcException failure ? failure : new IllegalStateException(e.getCause());
         }
+    }
+
+    /// Makes a server-streaming call, without retries, and returns all its responses.
+    ///
+    /// @throws RpcException if the stream ends with an error
+    public <Q, A> List<A> collect(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        var all = new ArrayList<A>();
+        var result = new CompletableFuture<List<A>>();
+        var _ = transport.open(method, new CallSettings(timeout, Map.of(), null), null, new StreamCall.Listener<>() {
+            @Override
+            public void opened(StreamCall<Q, A> stream, String endpoint) {
+                stream.send(request);
+                stream.halfClose();
+                stream.request(Integer.MAX_VALUE);
+            }
+
+            @Override
+            public void message(StreamCall<Q, A> stream, A message) {
+                all.add(message);
+            }
+
+            @Override
+            public void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
+                if (failure == null) {
+                    result.complete(all);
+                } else {
+                    result.completeExceptionally(new RpcException(failure));
+                }
+            }
+        });
+        return await(result);
     }
 
     /// Opens a stream that is not opened again when it breaks.

@@ -2,6 +2,7 @@ package dev.cetera.ctl.rpc;
 
 import dev.cetera.client.Client;
 import dev.cetera.client.ClientBuilder;
+import dev.cetera.client.ClientConfig;
 import dev.cetera.client.Tls;
 import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.TlsContexts;
@@ -9,19 +10,23 @@ import dev.cetera.client.transport.TransportConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /// Which cluster to call, and how to get there.
 ///
 /// @param login null to call without one
+/// @param token a token to send instead of logging in; empty for none
 public record Target(
         List<String> endpoints,
         Duration dialTimeout,
         Duration keepAliveTime,
         Duration keepAliveTimeout,
         Encryption encryption,
-        TransportConfig.@Nullable Login login) {
+        TransportConfig.@Nullable Login login,
+        String token,
+        ClientConfig.Limits limits) {
     public Target {
         endpoints = List.copyOf(endpoints);
     }
@@ -64,7 +69,10 @@ public record Target(
         var builder = Client.builder()
                 .endpoints(endpoints)
                 .dialTimeout(dialTimeout)
-                .keepAlive(keepAliveTime, keepAliveTimeout);
+                .keepAlive(keepAliveTime, keepAliveTimeout)
+                .maxSendBytes(limits.sendBytes())
+                .maxReceiveBytes(limits.receiveBytes())
+                .metadata(this::metadata);
         var security = security();
         if (security != null) {
             var tls = Tls.of(security).exceptForHttp();
@@ -89,14 +97,19 @@ public record Target(
     }
 
     public Target at(List<String> others) {
-        return new Target(others, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login);
+        return new Target(others, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, limits);
     }
 
     public Target with(Encryption other) {
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, other, login);
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, other, login, token, limits);
     }
 
-    public Target withoutLogin() {
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, null);
+    /// Returns a copy with these credentials alone, or with none.
+    public Target as(TransportConfig.@Nullable Login other) {
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, other, "", limits);
+    }
+
+    Map<String, String> metadata() {
+        return token.isEmpty() ? Map.of() : Map.of("token", token);
     }
 }

@@ -6,17 +6,24 @@ import org.jspecify.annotations.Nullable;
 public final class CommandException extends Exception {
     private static final long serialVersionUID = 1;
     private final ExitCode exit;
+    private final int code;
     private final boolean told;
 
     public CommandException(ExitCode exit, @Nullable String message) {
+        this(exit, exit.code(), message);
+    }
+
+    private CommandException(ExitCode exit, int code, @Nullable String message) {
         super(String.valueOf(message), null, false, false);
         this.exit = exit;
+        this.code = code;
         this.told = false;
     }
 
     private CommandException(ExitCode exit) {
         super("", null, false, false);
         this.exit = exit;
+        this.code = exit.code();
         this.told = true;
     }
 
@@ -27,6 +34,16 @@ public final class CommandException extends Exception {
     /// One whose reasons were printed already.
     public static CommandException told(ExitCode exit) {
         return new CommandException(exit);
+    }
+
+    /// A failure of a child process, whose exit code becomes this program's.
+    public static CommandException ofChild(Exec.Outcome outcome) {
+        return new CommandException(ExitCode.ERROR, outcome.code(), outcome.failure());
+    }
+
+    /// Returns the exit code of the process.
+    public int code() {
+        return code;
     }
 
     public ExitCode exit() {

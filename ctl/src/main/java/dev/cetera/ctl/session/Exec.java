@@ -45,8 +45,14 @@ public final class Exec {
         }
     }
 
-    /// Waits for it; the outcome is empty if it went well, or else `exit status 1` and the like.
-    public static String run(Session session, List<String> command, Map<String, String> more)
+    /// How a child process ended.
+    ///
+    /// @param code as Go reports it: 255 after a signal, and 1 if the program could not be started
+    /// @param failure empty on success, and otherwise a text such as `exit status 1`
+    public record Outcome(int code, String failure) {}
+
+    /// Runs a program to its end.
+    public static Outcome run(Session session, List<String> command, Map<String, String> more)
             throws InterruptedException {
         session.terminal().out().flush();
         // Java passes on nothing but text, and puts question marks for the rest, which are patterns for a shell.
@@ -58,12 +64,16 @@ public final class Exec {
         builder.environment().putAll(more);
         try {
             int code = builder.start().waitFor();
-            return code == 0 ? "" : code > SIGNALED ? "signal: " + signal(code - SIGNALED) : "exit status " + code;
+            return code > SIGNALED
+                    ? new Outcome(255, "signal: " + signal(code - SIGNALED))
+                    : new Outcome(code, code == 0 ? "" : "exit status " + code);
         } catch (IOException e) {
             var program = command.getFirst();
-            return program.contains("/")
-                    ? "fork/exec " + program + ": no such file or directory"
-                    : "exec: " + GoStrconv.quote(program) + ": executable file not found in $PATH";
+            return new Outcome(
+                    1,
+                    program.contains("/")
+                            ? "fork/exec " + program + ": no such file or directory"
+                            : "exec: " + GoStrconv.quote(program) + ": executable file not found in $PATH");
         }
     }
 }

@@ -1,11 +1,15 @@
 package dev.cetera.ctl.session;
 
 import dev.cetera.client.Client;
+import dev.cetera.client.ClientConfig;
 import dev.cetera.client.transport.TransportConfig;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.line.Flags;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The flags that every command accepts.
 public final class GlobalFlags {
+    private static final String OUTPUT_RELEASE = "output-release";
+
     public static final List<Flag> ALL = List.of(
             Flag.list("endpoints", "127.0.0.1:2379", "addresses of the members, separated by commas"),
             Flag.bool("debug", false, "log debug information"),
@@ -37,6 +43,15 @@ public final class GlobalFlags {
             Flag.text("key", "", "private key file for --cert"),
             Flag.text("cacert", "", "CA bundle for verifying server certificates"),
             Flag.text("user", "", "authenticate as name[:password]; prompts if the password is omitted"),
+            Flag.text("password", "", "password for --user, which is then only the name"),
+            Flag.text("auth-jwt-token", "", "authenticate with this token instead of --user"),
+            Flag.number("max-request-bytes", 0, "size limit for a request; 0 for 2 MiB"),
+            Flag.number("max-recv-bytes", 0, "size limit for a response; 0 for no limit"),
+            Flag.text(
+                    OUTPUT_RELEASE,
+                    "",
+                    "print the columns and texts of this etcdctl release: 3.3 (the default) to 3.7, or latest"),
+            Flag.text("discovery-srv-name", "", "suffix of the service name in SRV discovery"),
             Flag.text("discovery-srv", "", "discover the endpoints from this domain's SRV records")
                     .or("d"));
 
@@ -48,7 +63,7 @@ public final class GlobalFlags {
     public static void fromEnvironment(Flags flags, Map<String, String> environment, Warnings warnings) {
         var rest = new TreeMap<>(environment);
         for (var flag : ALL) {
-            var variable = flag.variable(PREFIX);
+            var variable = variable(flag);
             var value = rest.remove(variable);
             if (value == null || value.isEmpty()) {
                 continue;
@@ -68,6 +83,25 @@ public final class GlobalFlags {
         });
     }
 
+    /// The flag that etcdctl lacks has its own prefix, because etcdctl warns of `ETCDCTL_*` variables that it does not
+    /// know.
+    private static String variable(Flag flag) {
+        return flag.variable(flag.name().equals(OUTPUT_RELEASE) ? "CETERACTL_" : PREFIX);
+    }
+
+    /// Returns the etcdctl release whose output is wanted.
+    static Version outputRelease(Flags flags) throws CommandException {
+        var name = flags.text(OUTPUT_RELEASE);
+        var release = name.isEmpty() ? Releases.DEFAULT : Releases.named(name);
+        if (release == null) {
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE,
+                    "unsupported output release " + GoStrconv.quote(name) + ": expected " + Releases.DEFAULT.shortText()
+                            + " to " + Releases.NEWEST.shortText() + ", or latest");
+        }
+        return release;
+    }
+
     private static final List<String> OTHERS = List.of("ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
 
     /// Takes a warning about the environment.
@@ -79,7 +113,7 @@ public final class GlobalFlags {
     static List<String> told(Flags flags) {
         return ALL.stream()
                 .sorted(Comparator.comparing(Flag::name))
-                .map(flag -> flag.variable(PREFIX) + "=" + told(flag, flags))
+                .map(flag -> variable(flag) + "=" + told(flag, flags))
                 .toList();
     }
 
@@ -89,19 +123,40 @@ public final class GlobalFlags {
             case DURATION -> GoDuration.text(flags.duration(flag.name()));
             case BOOL -> String.valueOf(flags.is(flag.name()));
             case TEXT, INT ->
-                flag.name().equals("user") ? flags.text("user").replaceFirst(":.*", "") : flags.text(flag.name());
+                switch (flag.name()) {
+                    case "user" -> flags.text("user").replaceFirst(":.*", "");
+                    case "password", "auth-jwt-token" -> "";
+                    default -> flags.text(flag.name());
+                };
         };
     }
 
     /// Asks for the password if there is only a name.
     static Target target(Flags flags, PasswordPrompt passwordPrompt) throws IOException, CommandException {
+        var token = flags.text("auth-jwt-token");
         return new Target(
                 endpoints(flags),
                 flags.duration("dial-timeout"),
                 flags.duration("keepalive-time"),
                 flags.duration("keepalive-timeout"),
                 encryption(flags),
-                login(flags, passwordPrompt));
+                token.isEmpty() ? login(flags.text("user"), flags.text("password"), passwordPrompt) : null,
+                token,
+                limits(flags));
+    }
+
+    private static ClientConfig.Limits limits(Flags flags) throws CommandException {
+        long send = flags.number("max-request-bytes");
+        long receive = flags.number("max-recv-bytes");
+        int receiveBytes = receive == 0 ? Integer.MAX_VALUE : Math.clamp(receive, -1, Integer.MAX_VALUE);
+        int sendBytes = send == 0
+                ? Math.min(ClientConfig.Limits.DEFAULT_SEND_BYTES, receiveBytes)
+                : Math.clamp(send, -1, Integer.MAX_VALUE);
+        try {
+            return new ClientConfig.Limits(sendBytes, receiveBytes);
+        } catch (IllegalArgumentException e) {
+            throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
+        }
     }
 
     static List<String> endpoints(Flags flags) throws CommandException {
@@ -110,7 +165,10 @@ public final class GlobalFlags {
             return flags.list("endpoints");
         }
         try {
-            var found = Client.builder().endpointsOf(domain).config().endpoints();
+            var found = Client.builder()
+                    .endpointsOf(domain, flags.text("discovery-srv-name"))
+                    .config()
+                    .endpoints();
             return flags.is("insecure-discovery")
                     ? found
                     : found.stream().filter(each -> each.startsWith("https://")).toList();
@@ -156,11 +214,15 @@ public final class GlobalFlags {
         return Path.of(path);
     }
 
-    private static TransportConfig.@Nullable Login login(Flags flags, PasswordPrompt passwordPrompt)
+    /// Returns the credentials of a pair of flags; null without a user. With a password, the whole of `user` is the
+    /// name.
+    public static TransportConfig.@Nullable Login login(String user, String password, PasswordPrompt passwordPrompt)
             throws IOException {
-        var user = flags.text("user");
         if (user.isEmpty()) {
             return null;
+        }
+        if (!password.isEmpty()) {
+            return new TransportConfig.Login(user, password);
         }
         int colon = user.indexOf(':');
         return colon < 0

@@ -1,6 +1,10 @@
 package dev.cetera.ctl.session;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.MemberListResponse;
 import dev.cetera.client.Client;
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Key;
@@ -17,6 +21,9 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,6 +52,7 @@ public final class Session implements AutoCloseable {
     private final Set<Target> targets = new LinkedHashSet<>();
     private @Nullable Rpc rpc;
     private @Nullable Target target;
+    private Version outputRelease = Releases.DEFAULT;
 
     /// A run of the line's command.
     ///
@@ -53,6 +61,22 @@ public final class Session implements AutoCloseable {
         this.line = line;
         this.arguments = List.copyOf(arguments);
         this.terminal = terminal;
+    }
+
+    /// Completes the flags from the environment. Called once, before the command runs.
+    public void readEnvironment(GlobalFlags.Warnings warnings) throws CommandException {
+        GlobalFlags.fromEnvironment(flags(), terminal.environment(), warnings);
+        outputRelease = GlobalFlags.outputRelease(flags());
+    }
+
+    /// Returns the etcdctl release whose columns and texts are printed.
+    public Version outputRelease() {
+        return outputRelease;
+    }
+
+    /// Returns whether the output release has a feature.
+    public boolean has(Feature feature) {
+        return feature.in(outputRelease);
     }
 
     public Flags flags() {
@@ -97,7 +121,7 @@ public final class Session implements AutoCloseable {
 
     public Output out() {
         var bytes = flags().is("hex") ? Output.Bytes.HEX : Output.Bytes.RAW;
-        return new Output(terminal.out(), bytes, Output.Pairs.KEYS_AND_VALUES);
+        return new Output(terminal.out(), bytes, Output.Pairs.KEYS_AND_VALUES, outputRelease);
     }
 
     public void say(String line) {
@@ -167,6 +191,35 @@ public final class Session implements AutoCloseable {
             var _ = format();
         }
         return target;
+    }
+
+    /// Returns the endpoints of the flags, or with `--cluster` the client URLs of all members.
+    public List<String> selectedEndpoints() throws CommandException, IOException {
+        if (!flags().is("cluster")) {
+            return target().endpoints();
+        }
+        try {
+            return members().getMembersList().stream()
+                    .flatMap(member -> member.getClientURLsList().stream())
+                    .toList();
+        } catch (RpcException e) {
+            throw new CommandException(
+                    ExitCode.ERROR, "failed to fetch endpoints from etcd cluster member list: " + e.getMessage());
+        }
+    }
+
+    /// Tries without credentials first, because logging in needs a quorum. Recent etcd releases demand a user.
+    private MemberListResponse members() throws CommandException, IOException {
+        var method = ClusterGrpc.getMemberListMethod();
+        var request = MemberListRequest.getDefaultInstance();
+        try {
+            return connect(target().as(null)).call(method, request, RetryPolicy.ALWAYS, timeout());
+        } catch (RpcException e) {
+            if (!Refusal.USER_EMPTY.text().equals(e.getMessage())) {
+                throw e;
+            }
+            return rpc().call(method, request, RetryPolicy.ALWAYS, timeout());
+        }
     }
 
     /// The cluster that the flags name.
@@ -267,6 +320,15 @@ public final class Session implements AutoCloseable {
     }
 
     // ---- arguments ----
+
+    /// Returns whether a `--consistency` value asks for a serializable read.
+    public static boolean isSerializable(String consistency) throws CommandException {
+        if (!consistency.equals("s") && !consistency.equals("l")) {
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE, "unknown consistency flag " + GoStrconv.quote(consistency));
+        }
+        return consistency.equals("s");
+    }
 
     public void needs(boolean condition, String otherwise) throws CommandException {
         if (!condition) {

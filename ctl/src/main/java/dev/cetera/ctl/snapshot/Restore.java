@@ -5,6 +5,7 @@ import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.BucketWriter;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.cluster.InitialCluster.Resolved;
+import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
 import dev.cetera.raft.ConfState;
@@ -16,23 +17,27 @@ import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Revision;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Makes the directories of a member of a new cluster that begins with a snapshot's keys. Its log begins with
 /// the changes that make the cluster, all committed and covered by a raft snapshot, so that any etcd can start
 /// on it.
 ///
 /// @param walDirectory may lie elsewhere
-public record Restore(Disk disk, Path snapDirectory, Path walDirectory, Resolved founding, long memberId) {
+/// @param revisionBump how much to raise the revision, which then also counts as compacted; 0 to leave it
+public record Restore(
+        Disk disk, Path snapDirectory, Path walDirectory, Resolved founding, long memberId, long revisionBump) {
     private static final long TERM = 1;
 
     /// The file, already in its place as `db`, becomes one of the new cluster.
@@ -43,16 +48,66 @@ public record Restore(Disk disk, Path snapDirectory, Path walDirectory, Resolved
 
     /// The old cluster's members are none of the new one, and its log is not the new one's either.
     private void adopt() throws IOException {
+        // Opening an empty or zeroed file for writing would turn it into an empty database.
+        Bolt.view(disk, snapDirectory.resolve("db")).close();
         try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             clear(bucket(tx, Bucket.MEMBERS));
             clear(bucket(tx, Bucket.MEMBERS_REMOVED));
-            var index = ByteBuffer.allocate(Long.BYTES)
-                    .putLong(founding.members().size())
-                    .array();
-            bucket(tx, Bucket.META).put(MetaKey.CONSISTENT_INDEX.bytes(), index);
+            // From etcd 3.6 on, these rows are the membership.
+            for (var member : founding.members()) {
+                bucket(tx, Bucket.MEMBERS).put(utf8(MemberId.text(member.id())), utf8(member.json()));
+            }
+            var meta = bucket(tx, Bucket.META);
+            meta.put(
+                    MetaKey.CONSISTENT_INDEX.bytes(),
+                    bigEndian(founding.members().size()));
+            // These two keys mark a backend as one of etcd 3.5 or later, so an older snapshot does not get them.
+            if (meta.get(MetaKey.TERM.bytes()) != null) {
+                meta.put(MetaKey.TERM.bytes(), bigEndian(TERM));
+                meta.put(MetaKey.CONF_STATE.bytes(), utf8(confStateJson()));
+            }
+            if (revisionBump > 0) {
+                bumpRevision(tx);
+            }
             tx.commit();
         }
+    }
+
+    private String confStateJson() {
+        return founding.members().stream()
+                .map(member -> Long.toUnsignedString(member.id()))
+                .collect(Collectors.joining(",", "{\"voters\":[", "],\"auto_leave\":false}"));
+    }
+
+    /// As etcd does it: a row without a key-value record holds the new revision, and the first start compacts to it.
+    private void bumpRevision(WriteTx tx) throws IOException {
+        var keys = bucket(tx, Bucket.KEY);
+        var meta = bucket(tx, Bucket.META);
+        long latest = 0;
+        var cursor = keys.cursor();
+        for (boolean more = cursor.first(); more; more = cursor.next()) {
+            latest = Revision.mainOf(cursor.key());
+        }
+        // A compaction may have removed the newest rows, and the revision must not go back.
+        for (var compaction : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
+            var stored = meta.get(compaction.bytes());
+            latest = stored == null ? latest : Math.max(latest, Revision.mainOf(stored));
+        }
+        if (revisionBump > Long.MAX_VALUE - latest) {
+            throw new IOException("--bump-revision " + revisionBump + " overflows revision " + latest);
+        }
+        var bumped = Revision.putKey(latest + revisionBump, 0);
+        keys.put(bumped, new byte[0]);
+        meta.put(MetaKey.SCHEDULED_COMPACTION.bytes(), bumped);
+    }
+
+    private static byte[] bigEndian(long value) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     private static BucketWriter bucket(WriteTx tx, Bucket which) throws IOException {
@@ -85,13 +140,13 @@ public record Restore(Disk disk, Path snapDirectory, Path walDirectory, Resolved
         }
         var ids = founding.members().stream().map(member -> member.id()).toList();
         var commit = entries.size();
-        Files.createDirectories(walDirectory, SnapshotFile.PRIVATE);
+
         try (var wal = Wal.create(disk, walDirectory, new Wal.Metadata(memberId, founding.clusterId()))) {
             wal.append(new HardState(TERM, ids.getFirst(), commit), entries);
             wal.sync();
             var meta = new SnapshotMeta(commit, TERM, ConfState.of(List.copyOf(ids)));
             new Snapshots(disk, snapDirectory, (level, text) -> {}).save(new Snapshot(meta, tree.save()));
-            wal.saveSnapshot(new Wal.SnapshotMark(commit, TERM));
+            wal.saveSnapshot(new Wal.SnapshotMark(commit, TERM), meta.conf());
             wal.sync();
         }
     }

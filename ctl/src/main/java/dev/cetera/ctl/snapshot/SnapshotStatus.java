@@ -4,6 +4,8 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.bolt.ReadTx;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +19,8 @@ import java.util.zip.CRC32C;
 /// @param revision of the last change in it
 /// @param totalKeys entries of all buckets
 /// @param totalSize bytes of its pages
-public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize) {
+/// @param storageVersion such as `3.6.0`; empty for files of older releases
+public record SnapshotStatus(long hash, long revision, long totalKeys, long totalSize, String storageVersion) {
     private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
 
     /// Reads it through, once every page was found to be sound.
@@ -55,6 +58,13 @@ public record SnapshotStatus(long hash, long revision, long totalKeys, long tota
                 }
             }
         }
-        return new SnapshotStatus(crc.getValue(), revision, keys, tx.size());
+        var meta = tx.bucket(Bucket.META.bytes());
+        var version = meta == null ? null : meta.get(MetaKey.STORAGE_VERSION.bytes());
+        return new SnapshotStatus(
+                crc.getValue(),
+                revision,
+                keys,
+                tx.size(),
+                version == null ? "" : new String(version, StandardCharsets.UTF_8));
     }
 }

@@ -10,7 +10,7 @@ class TableTest {
     void headersAreCentredAndCellsStandToTheRight() {
         var table = new Table(List.of("ID", "name"), List.of(List.of("5c76a", "default"), List.of("1", "b")));
 
-        assertThat(table.drawn()).isEqualTo("""
+        assertThat(table.drawn(Table.Frame.ASCII)).isEqualTo("""
                 +-------+---------+
                 |  ID   |  NAME   |
                 +-------+---------+

@@ -2,6 +2,7 @@ package dev.cetera.ctl.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.client.ClientConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -28,7 +29,15 @@ class TargetTest {
         try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout((int) SOON.toMillis());
             var endpoint = scheme + "127.0.0.1:" + member.getLocalPort();
-            var close = connect.apply(new Target(List.of(endpoint), SOON, SOON, SOON, encryption, null));
+            var close = connect.apply(new Target(
+                    List.of(endpoint),
+                    SOON,
+                    SOON,
+                    SOON,
+                    encryption,
+                    null,
+                    "",
+                    new ClientConfig.Limits(1 << 20, 1 << 20)));
             try (var connection = member.accept()) {
                 connection.setSoTimeout((int) SOON.toMillis());
                 return connection.getInputStream().read();

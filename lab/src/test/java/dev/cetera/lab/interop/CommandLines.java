@@ -26,6 +26,7 @@ final class CommandLines {
     private final String endpoint;
     private final Path directory;
 
+    /// @param endpoint empty for commands on files
     /// @param directory for what the processes print
     CommandLines(String endpoint, Path directory) {
         this.endpoint = endpoint;
@@ -53,7 +54,9 @@ final class CommandLines {
 
     private List<String> arguments(Line line) {
         var all = new ArrayList<String>();
-        all.add("--endpoints=" + endpoint);
+        if (!endpoint.isEmpty()) {
+            all.add("--endpoints=" + endpoint);
+        }
         Arrays.stream(line.words().split(" ", -1))
                 .map(word -> word.equals("''") ? "" : word)
                 .forEach(all::add);

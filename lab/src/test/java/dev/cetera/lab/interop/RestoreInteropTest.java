@@ -2,8 +2,12 @@ package dev.cetera.lab.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.client.Client;
+import dev.cetera.client.KeyRange;
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Evidence;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +16,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A cluster is lost, and a new one is made of its backup, as etcd's guide to disaster recovery has it.
 @Tag("interop")
@@ -61,5 +67,53 @@ class RestoreInteropTest {
         var goneOn = restored.awaitSame();
         assertThat(goneOn.revision()).isEqualTo(saved.revision() + 1);
         assertThat(goneOn.count()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.5", "3.6", "3.7"})
+    void aRestoredSnapshotStartsUnderItsGoReleaseAndUnderCetera(String release) throws Exception {
+        Path dir = evidence.directory();
+        var lost = evidence.closing(Member.in(dir, "lost")).start(Program.etcd(release));
+        var before = new CommandLines(lost.endpoint(), dir);
+        var backup = dir.resolve("backup.db");
+        for (var line : Line.all("put key old\nput key new\nsnapshot save " + backup)) {
+            assertThat(before.ceteractl(line).code()).isZero();
+        }
+        lost.kill();
+
+        for (var program : List.of(Program.etcd(release), Program.underTest())) {
+            var member = evidence.closing(Member.in(Files.createTempDirectory(dir, "restored"), "new"));
+            var lines = new CommandLines(member.endpoint(), dir);
+            var restored =
+                    lines.ceteractl(Line.of("snapshot restore " + backup + " --name=new --data-dir=" + member.dataDir()
+                            + " --initial-cluster=new=" + member.peerUrl() + " --initial-advertise-peer-urls="
+                            + member.peerUrl()
+                            + " --bump-revision=1000 --mark-compacted"));
+            assertThat(restored.code()).as(restored.err()).isZero();
+
+            // A second start finds the compaction finished, and the row without a value still there.
+            for (int start = 0; start < (release.equals("3.7") ? 2 : 1); start++) {
+                member.start(program);
+                try (var client = Client.builder()
+                        .endpoints(member.endpoint())
+                        .timeout(Cluster.PATIENCE)
+                        .connect()) {
+                    var all = client.kv().get(KeyRange.prefix(""));
+                    assertThat(all.header().revision()).as(program.name()).isEqualTo(1003 + start);
+                    assertThat(all.kvs())
+                            .singleElement()
+                            .satisfies(kv -> assertThat(kv.value().string()).isEqualTo("new"));
+                    assertThat(lines.ceteractl(Line.of("get key --rev=3")).err())
+                            .contains("compacted");
+                    assertThat(client.cluster().list().members())
+                            .extracting(each -> each.name())
+                            .containsExactly("new");
+                    assertThat(client.maintenance().status(member.endpoint()).version())
+                            .startsWith(release);
+                    client.kv().put("key", "new");
+                }
+                member.terminate();
+            }
+        }
     }
 }

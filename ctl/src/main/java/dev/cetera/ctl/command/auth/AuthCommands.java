@@ -4,8 +4,10 @@ import dev.cetera.api.etcdserverpb.AuthDisableRequest;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthStatusRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.print.AuthPrinter;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
@@ -21,7 +23,8 @@ public final class AuthCommands {
             List.of(),
             List.of(
                     Command.of("enable", "Turns authentication on; the user root must exist", AuthCommands::enable),
-                    Command.of("disable", "Turns authentication off", AuthCommands::disable)));
+                    Command.of("disable", "Turns authentication off", AuthCommands::disable),
+                    Command.of("status", "Shows whether authentication is on", AuthCommands::status)));
 
     private AuthCommands() {}
 
@@ -43,6 +46,12 @@ public final class AuthCommands {
             var _ = session.order(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
         }
         session.say("Authentication Enabled");
+    }
+
+    private static void status(Session session) throws CommandException, IOException {
+        session.needs(session.words().isEmpty(), "auth status command does not accept any arguments");
+        session.print(AuthPrinter.status(
+                session.ask(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())));
     }
 
     private static void disable(Session session) throws CommandException, IOException {

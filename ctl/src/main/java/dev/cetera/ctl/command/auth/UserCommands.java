@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.auth;
 
+import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.api.etcdserverpb.AuthGrpc;
 import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
@@ -29,6 +30,14 @@ public final class UserCommands {
                             "add <user name or user:password> [options]",
                             "Creates a user",
                             UserCommands::add,
+                            Flag.text(
+                                    "new-user-password",
+                                    "",
+                                    "the new user's password; the argument is then only the name"),
+                            Flag.bool(
+                                    "no-password",
+                                    false,
+                                    "create a user who authenticates only with a client certificate"),
                             Flag.bool(
                                     "interactive",
                                     true,
@@ -59,16 +68,21 @@ public final class UserCommands {
     private static void add(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "user add command requires user name as its argument.");
         var name = session.word(0);
+        var request = AuthUserAddRequest.newBuilder().setName(name);
+        var given = session.flags().text("new-user-password");
         int colon = name.indexOf(':');
-        session.needs(colon != 0, "empty user name is not allowed.");
-        var password = colon < 0 ? password(session, name) : name.substring(colon + 1);
-        var user = colon < 0 ? name : name.substring(0, colon);
-        var request = AuthUserAddRequest.newBuilder()
-                .setName(user)
-                .setPassword(password)
-                .build();
-        var answer = session.order(AuthGrpc.getUserAddMethod(), request);
-        session.print(Printable.headed(answer, answer.getHeader(), "User " + user + " created"));
+        if (session.flags().is("no-password")) {
+            request.setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+        } else if (!given.isEmpty()) {
+            request.setPassword(given);
+        } else if (colon < 0) {
+            request.setPassword(password(session, name));
+        } else {
+            session.needs(colon != 0, "empty user name is not allowed.");
+            request.setName(name.substring(0, colon)).setPassword(name.substring(colon + 1));
+        }
+        var answer = session.order(AuthGrpc.getUserAddMethod(), request.build());
+        session.print(Printable.headed(answer, answer.getHeader(), "User " + request.getName() + " created"));
     }
 
     private static String password(Session session, String user) throws CommandException, IOException {

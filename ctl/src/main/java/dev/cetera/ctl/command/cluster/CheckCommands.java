@@ -41,30 +41,34 @@ public final class CheckCommands {
             Flag.bool("auto-compact", false, "compact the history to the latest revision after the check");
     private static final Flag DEFRAGMENT = Flag.bool("auto-defrag", false, "defragment the backend after the check");
 
-    public static final Command<Session> CHECK = Command.group(
-            "check <subcommand>",
-            "Measures a cluster's performance and memory use",
-            List.of(),
-            List.of(
-                    Command.of(
-                            "perf [options]",
-                            "Measures write throughput and latency for 60 seconds",
-                            CheckCommands::performance,
-                            load("performance check's"),
-                            prefix("/etcdctl-check-perf/", "performance check's"),
-                            COMPACT,
-                            DEFRAGMENT),
-                    Command.of(
-                                    "datascale [options]",
-                                    "Measures the memory that a member needs for a given amount of data",
-                                    CheckCommands::dataScale,
-                                    load("datascale check's"),
-                                    prefix("/etcdctl-check-datascale/", "datascale check's"),
-                                    COMPACT,
-                                    DEFRAGMENT)
-                            .telling("""
+    /// Returns the `check` group, with a command that belongs to another package.
+    public static Command<Session> with(Command<Session> offlineCheck) {
+        return Command.group(
+                "check <subcommand>",
+                "Checks a cluster's performance and memory use, or a data directory",
+                List.of(),
+                List.of(
+                        Command.of(
+                                "perf [options]",
+                                "Measures write throughput and latency for 60 seconds",
+                                CheckCommands::performance,
+                                load("performance check's"),
+                                prefix("/etcdctl-check-perf/", "performance check's"),
+                                COMPACT,
+                                DEFRAGMENT),
+                        Command.of(
+                                        "datascale [options]",
+                                        "Measures the memory that a member needs for a given amount of data",
+                                        CheckCommands::dataScale,
+                                        load("datascale check's"),
+                                        prefix("/etcdctl-check-datascale/", "datascale check's"),
+                                        COMPACT,
+                                        DEFRAGMENT)
+                                .telling("""
                                     Measures the first of --endpoints, which is the local member by default.
-                                    """)));
+                                    """),
+                        offlineCheck));
+    }
 
     private CheckCommands() {}
 

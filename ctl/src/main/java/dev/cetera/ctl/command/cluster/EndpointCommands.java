@@ -1,17 +1,17 @@
 package dev.cetera.ctl.command.cluster;
 
-import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
-import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.client.transport.RetryPolicy;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
-import dev.cetera.ctl.print.ClusterPrinter;
-import dev.cetera.ctl.print.ClusterPrinter.Health;
+import dev.cetera.ctl.print.EndpointPrinter;
+import dev.cetera.ctl.print.EndpointPrinter.Health;
 import dev.cetera.ctl.print.Output;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
@@ -19,11 +19,13 @@ import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 
 /// The `endpoint` commands, which report each endpoint's health, status and KV hash.
 public final class EndpointCommands {
@@ -40,6 +42,8 @@ public final class EndpointCommands {
                             .telling("""
                                     The simple output format is one line per endpoint, with comma-separated fields:
                                     endpoint, ID, version, database size, whether it is the leader, Raft term, Raft index.
+                                    --output-release adds the columns of later releases.
+
                                     """),
                     Command.of(
                             "hashkv",
@@ -52,59 +56,91 @@ public final class EndpointCommands {
     private static void health(Session session) throws CommandException, IOException, InterruptedException {
         var target = session.target();
         var limit = session.timeout();
+        boolean alarms = session.has(Feature.CTL_HEALTH_ALARMS);
         // In the order in which they are done.
         var found = new ConcurrentLinkedQueue<Health>();
         var threads = new ArrayList<Thread>();
-        for (var endpoint : endpoints(session)) {
+        for (var endpoint : session.selectedEndpoints()) {
             threads.add(Thread.ofVirtual()
                     .name("health")
-                    .start(() -> found.add(health(endpoint, target.at(List.of(endpoint)), limit))));
+                    .start(() -> found.add(health(endpoint, target.at(List.of(endpoint)), limit, alarms))));
         }
         for (var thread : threads) {
             thread.join();
         }
         var all = List.copyOf(found);
         var complaints = new Output(session.terminal().err(), Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES);
-        session.print(ClusterPrinter.health(all, complaints));
+        session.print(EndpointPrinter.health(all, complaints));
         if (!all.stream().allMatch(Health::isGood)) {
             throw new CommandException(ExitCode.ERROR, "unhealthy cluster");
         }
     }
 
-    /// Whether a key can be read there. Which one does not matter, nor whether this user may read it.
-    private static Health health(String endpoint, Target target, Duration limit) {
+    /// An endpoint is healthy if it can read a key and, with `alarms`, has no active alarm.
+    private static Health health(String endpoint, Target target, Duration limit, boolean alarms) {
         long begun = System.nanoTime();
-        var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
-        String error;
         try (var rpc = Rpc.to(target)) {
             begun = System.nanoTime();
-            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, limit);
-            error = "";
+            read(rpc, limit);
+            var took = Duration.ofNanos(System.nanoTime() - begun);
+            return new Health(endpoint, took, alarms ? alarms(rpc, limit.minus(took)) : "");
         } catch (RpcException | IllegalArgumentException e) {
-            var text = String.valueOf(e.getMessage());
-            error = text.equals("etcdserver: permission denied") ? "" : text;
+            return new Health(endpoint, Duration.ofNanos(System.nanoTime() - begun), String.valueOf(e.getMessage()));
         }
-        return new Health(endpoint, Duration.ofNanos(System.nanoTime() - begun), error);
+    }
+
+    /// The key does not matter, nor whether this user may read it.
+    private static void read(Rpc rpc, Duration limit) {
+        var request = RangeRequest.newBuilder().setKey(Session.bytes("health")).build();
+        try {
+            var _ = rpc.call(KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, limit);
+        } catch (RpcException e) {
+            if (!Refusal.PERMISSION_DENIED.text().equals(e.getMessage())) {
+                throw e;
+            }
+        }
+    }
+
+    /// Returns the error text for the active alarms; empty if there are none.
+    private static String alarms(Rpc rpc, Duration limit) {
+        try {
+            var active = rpc.call(
+                            MaintenanceGrpc.getAlarmMethod(),
+                            AlarmRequest.getDefaultInstance(),
+                            RetryPolicy.ALWAYS,
+                            limit)
+                    .getAlarmsList();
+            return active.isEmpty()
+                    ? ""
+                    : active.stream()
+                            .map(alarm -> switch (alarm.getAlarm()) {
+                                case NOSPACE, CORRUPT -> alarm.getAlarm().name();
+                                case NONE, UNRECOGNIZED -> "UNKNOWN";
+                            })
+                            .collect(Collectors.joining(" ", "Active Alarm(s): ", " "));
+        } catch (RpcException e) {
+            return "Unable to fetch the alarm list";
+        }
     }
 
     private static void status(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
-        var found = new ArrayList<ClusterPrinter.Status>();
+        var found = new ArrayList<EndpointPrinter.Status>();
         var failed = false;
-        for (var endpoint : endpoints(session)) {
+        for (var endpoint : session.selectedEndpoints()) {
             try {
                 var answer = rpc.callAt(
                         endpoint,
                         MaintenanceGrpc.getStatusMethod(),
                         StatusRequest.getDefaultInstance(),
                         session.timeout());
-                found.add(new ClusterPrinter.Status(endpoint, answer));
+                found.add(new EndpointPrinter.Status(endpoint, answer));
             } catch (RpcException e) {
                 failed = true;
                 session.complain("Failed to get the status of endpoint " + endpoint + " (" + e.getMessage() + ")");
             }
         }
-        session.print(ClusterPrinter.status(found));
+        session.print(EndpointPrinter.status(found, session.out()));
         if (failed) {
             throw CommandException.told(ExitCode.ERROR);
         }
@@ -115,41 +151,20 @@ public final class EndpointCommands {
         var request = HashKVRequest.newBuilder()
                 .setRevision(session.flags().number("rev"))
                 .build();
-        var found = new ArrayList<ClusterPrinter.Hash>();
+        var found = new ArrayList<EndpointPrinter.Hash>();
         var failure = "";
-        for (var endpoint : endpoints(session)) {
+        for (var endpoint : session.selectedEndpoints()) {
             try {
                 var answer = rpc.callAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request, session.timeout());
-                found.add(new ClusterPrinter.Hash(endpoint, answer));
+                found.add(new EndpointPrinter.Hash(endpoint, answer));
             } catch (RpcException e) {
                 failure = String.valueOf(e.getMessage());
                 session.complain("Failed to get the hash of endpoint " + endpoint + " (" + failure + ")");
             }
         }
-        session.print(ClusterPrinter.hashes(found));
+        session.print(EndpointPrinter.hashes(found, session.out()));
         if (!failure.isEmpty()) {
             throw new CommandException(ExitCode.ERROR, failure);
-        }
-    }
-
-    private static List<String> endpoints(Session session) throws CommandException, IOException {
-        if (!session.flags().is("cluster")) {
-            return session.flags().list("endpoints");
-        }
-        // Who is a member is told to everybody: no password is asked for.
-        try {
-            var answer = session.connect(session.target().withoutLogin())
-                    .call(
-                            ClusterGrpc.getMemberListMethod(),
-                            MemberListRequest.getDefaultInstance(),
-                            RetryPolicy.ALWAYS,
-                            session.timeout());
-            return answer.getMembersList().stream()
-                    .flatMap(member -> member.getClientURLsList().stream())
-                    .toList();
-        } catch (RpcException e) {
-            throw new CommandException(
-                    ExitCode.ERROR, "failed to fetch endpoints from etcd cluster member list: " + e.getMessage());
         }
     }
 }

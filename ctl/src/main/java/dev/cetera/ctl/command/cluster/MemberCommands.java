@@ -17,6 +17,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,7 +47,14 @@ public final class MemberCommands {
                             .telling("""
                                     Makes a non-voting learner a voting member of the cluster.
                                     """),
-                    Command.<Session>of("list", "Shows the members and their URLs", MemberCommands::list)
+                    Command.<Session>of(
+                                    "list",
+                                    "Shows the members and their URLs",
+                                    MemberCommands::list,
+                                    Flag.text(
+                                            "consistency",
+                                            "",
+                                            "l (linearizable) or s (serializable); s by default, and l from --output-release=3.5 on"))
                             .telling("""
                                     The simple output format is one line per member, with comma-separated fields:
                                     ID, status, name, peer URLs, client URLs.
@@ -67,7 +75,7 @@ public final class MemberCommands {
                 .setIsLearner(session.flags().is("learner"))
                 .build();
         var answer = session.order(ClusterGrpc.getMemberAddMethod(), request);
-        session.print(ClusterPrinter.added(answer));
+        session.print(ClusterPrinter.added(answer, session.out()));
         if (session.format() == Format.SIMPLE) {
             settings(session, answer);
         }
@@ -92,7 +100,8 @@ public final class MemberCommands {
     private static void remove(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
-        session.print(ClusterPrinter.removed(id, session.order(ClusterGrpc.getMemberRemoveMethod(), request)));
+        session.print(
+                ClusterPrinter.removed(id, session.order(ClusterGrpc.getMemberRemoveMethod(), request), session.out()));
     }
 
     private static void update(Session session) throws CommandException, IOException {
@@ -101,19 +110,27 @@ public final class MemberCommands {
                 .setID(id)
                 .addAllPeerURLs(urls(session))
                 .build();
-        session.print(ClusterPrinter.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request)));
+        session.print(
+                ClusterPrinter.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request), session.out()));
     }
 
     /// Clusters before 3.4 have no learners, and say that they don't know the call.
     private static void promote(Session session) throws CommandException, IOException {
         long id = id(session);
         var request = MemberPromoteRequest.newBuilder().setID(id).build();
-        session.print(ClusterPrinter.promoted(id, session.order(ClusterGrpc.getMemberPromoteMethod(), request)));
+        session.print(ClusterPrinter.promoted(
+                id, session.order(ClusterGrpc.getMemberPromoteMethod(), request), session.out()));
     }
 
     private static void list(Session session) throws CommandException, IOException {
-        var answer = session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
-        session.print(ClusterPrinter.members(answer));
+        var consistency = session.flags().text("consistency");
+        boolean linearizable = consistency.isEmpty()
+                ? session.has(Feature.CTL_LINEARIZABLE_MEMBER_LIST)
+                : !Session.isSerializable(consistency);
+        var answer = session.ask(
+                ClusterGrpc.getMemberListMethod(),
+                MemberListRequest.newBuilder().setLinearizable(linearizable).build());
+        session.print(ClusterPrinter.members(answer, session.out()));
     }
 
     private static List<String> urls(Session session) throws CommandException {

@@ -14,6 +14,7 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.InterruptibleWait;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Signals;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -55,10 +56,12 @@ public final class LockCommand {
                 Map.of("ETCD_LOCK_KEY", held.key().string(), "ETCD_LOCK_REV", String.valueOf(held.fencingToken()));
         // What runs under the lock must not outlast it. To free the lock may take as long as it lives, if no member
         // answers, so that holds no signal back.
-        var failure = InterruptibleWait.undisturbed(() -> Exec.run(session, command, environment));
+        var outcome = InterruptibleWait.undisturbed(() -> Exec.run(session, command, environment));
         held.unlock();
-        if (!failure.isEmpty()) {
-            throw new CommandException(ExitCode.ERROR, failure);
+        if (outcome.code() != 0) {
+            throw session.has(Feature.CTL_LOCK_EXIT_CODE)
+                    ? CommandException.ofChild(outcome)
+                    : new CommandException(ExitCode.ERROR, outcome.failure());
         }
     }
 

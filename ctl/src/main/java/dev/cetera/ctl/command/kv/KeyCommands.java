@@ -2,15 +2,21 @@ package dev.cetera.ctl.command.kv;
 
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.Format;
 import dev.cetera.ctl.print.KeyPrinter;
 import dev.cetera.ctl.print.Output;
+import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
 import java.io.IOException;
+import java.time.Duration;
 
 /// The `get`, `put`, `del` and `compaction` commands.
 public final class KeyCommands {
@@ -47,7 +53,18 @@ public final class KeyCommands {
     private KeyCommands() {}
 
     private static void get(Session session) throws CommandException, IOException {
-        var answer = session.ask(KVGrpc.getRangeMethod(), KeyRequests.get(session.line()));
+        if (session.has(Feature.CTL_REVISED_USAGE_ERRORS)) {
+            session.needs(
+                    !session.words().isEmpty(),
+                    "get command needs one argument as key and an optional argument as range_end");
+        }
+        var request = KeyRequests.get(session.line());
+        session.needs(
+                !request.getCountOnly() || session.format() == Format.FIELDS,
+                "--count-only is only for `--write-out=fields`");
+        var answer = session.flags().is("stream")
+                ? streamed(session, request)
+                : session.ask(KVGrpc.getRangeMethod(), request);
         var out = session.out();
         if (session.flags().is("print-value-only")) {
             session.needs(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
@@ -56,13 +73,34 @@ public final class KeyCommands {
         session.print(KeyPrinter.range(answer), out);
     }
 
+    private static RangeResponse streamed(Session session, RangeRequest request) throws CommandException, IOException {
+        var merged = RangeResponse.newBuilder();
+        try {
+            session.rpc()
+                    .collect(KVGrpc.getRangeStreamMethod(), request, session.timeout())
+                    .forEach(chunk -> merged.mergeFrom(chunk.getRangeResponse()));
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
+        }
+        return merged.build();
+    }
+
     private static void put(Session session) throws CommandException, IOException {
         var request = KeyRequests.put(session.line(), session.terminal().in());
         session.print(KeyPrinter.put(session.order(KVGrpc.getPutMethod(), request)));
     }
 
-    private static void delete(Session session) throws CommandException, IOException {
+    private static void delete(Session session) throws CommandException, IOException, InterruptedException {
         var request = KeyRequests.delete(session.line());
+        if (session.words().size() > 1
+                && !session.flags().is("range")
+                && session.has(Feature.CTL_RANGE_DELETE_WARNING)) {
+            session.complain("Warning: Keys between " + GoStrconv.quote(request.getKey()) + " and "
+                    + GoStrconv.quote(request.getRangeEnd())
+                    + " will be deleted. Please interrupt the command within next 2 seconds to cancel."
+                    + " You can provide `--range` flag to avoid the delay.");
+            Thread.sleep(Duration.ofSeconds(2));
+        }
         session.print(KeyPrinter.delete(session.order(KVGrpc.getDeleteRangeMethod(), request)));
     }
 

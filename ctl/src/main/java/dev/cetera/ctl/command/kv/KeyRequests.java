@@ -10,7 +10,6 @@ import dev.cetera.ctl.print.RangeEnds;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -27,6 +26,12 @@ final class KeyRequests {
         Flag.bool("from-key", false, "read all keys from <key> on, in byte order"),
         Flag.number("rev", 0, "read at this revision; 0 for the latest"),
         Flag.bool("keys-only", false, "omit the values"),
+        Flag.bool("count-only", false, "return only the number of keys (fields output format only)"),
+        Flag.number("min-create-rev", 0, "omit keys created before this revision"),
+        Flag.number("max-create-rev", 0, "omit keys created after this revision"),
+        Flag.number("min-mod-rev", 0, "omit keys last modified before this revision"),
+        Flag.number("max-mod-rev", 0, "omit keys last modified after this revision"),
+        Flag.bool("stream", false, "receive the range in chunks, with the RangeStream RPC"),
         Flag.bool("print-value-only", false, "omit the keys (simple output format only)")
     };
     static final Flag[] PUT = {
@@ -37,6 +42,7 @@ final class KeyRequests {
     };
     static final Flag[] DELETE = {
         Flag.bool("prefix", false, "delete all keys that start with <key>"),
+        Flag.bool("range", false, "delete a range without the warning and delay of --output-release=3.6"),
         Flag.bool("prev-kv", false, "also print the deleted keys and values"),
         Flag.bool("from-key", false, "delete all keys from <key> on, in byte order")
     };
@@ -78,11 +84,11 @@ final class KeyRequests {
             throw CommandException.badArguments("range command needs arguments.");
         }
         notBoth(line);
-        var consistency = flags.text("consistency");
-        if (!consistency.equals("s") && !consistency.equals("l")) {
-            throw new CommandException(
-                    ExitCode.BAD_FEATURE, "unknown consistency flag " + GoStrconv.quote(consistency));
+        if (flags.is("keys-only") && flags.is("count-only")) {
+            throw CommandException.badArguments(
+                    "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
         }
+        boolean serializable = Session.isSerializable(flags.text("consistency"));
         var span = span(line);
         var order = order(flags.text("order"));
         var target = target(flags.text("sort-by"));
@@ -92,13 +98,27 @@ final class KeyRequests {
         return RangeRequest.newBuilder()
                 .setKey(span.key())
                 .setRangeEnd(span.end())
-                .setSerializable(consistency.equals("s"))
+                .setSerializable(serializable)
                 .setLimit(flags.number("limit"))
                 .setRevision(Math.max(0, flags.number("rev")))
                 .setSortOrder(order)
                 .setSortTarget(target)
                 .setKeysOnly(flags.is("keys-only"))
+                .setCountOnly(flags.is("count-only"))
+                .setMinCreateRevision(Math.max(0, flags.number("min-create-rev")))
+                .setMaxCreateRevision(
+                        upperBound("CreateRev", flags.number("min-create-rev"), flags.number("max-create-rev")))
+                .setMinModRevision(Math.max(0, flags.number("min-mod-rev")))
+                .setMaxModRevision(upperBound("ModRev", flags.number("min-mod-rev"), flags.number("max-mod-rev")))
                 .build();
+    }
+
+    private static long upperBound(String name, long min, long max) throws CommandException {
+        if (max > 0 && min > max) {
+            throw new CommandException(
+                    ExitCode.BAD_FEATURE, "getMin" + name + "(=" + min + ") > getMax" + name + "(=" + max + ")");
+        }
+        return Math.max(0, max);
     }
 
     private static RangeRequest.SortOrder order(String name) throws CommandException {

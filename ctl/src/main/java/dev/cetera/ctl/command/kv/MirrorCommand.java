@@ -15,7 +15,9 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.GlobalFlags;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,8 +27,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The `make-mirror` command, which copies the existing keys to another cluster and then replicates every change for as
-/// long as it runs. Each source revision becomes one revision at the destination.
+/// long as it runs. Each source revision becomes one revision at the destination, unless `--max-txn-ops`
+/// splits it.
 public final class MirrorCommand {
+    private static final long ETCD_MAX_TXN_OPS = 128;
     private static final Duration TOLD_EVERY = Duration.ofSeconds(30);
 
     public static final Command<Session> MAKE_MIRROR = Command.of(
@@ -36,6 +40,13 @@ public final class MirrorCommand {
             Flag.text("prefix", "", "copy only the keys with this prefix"),
             Flag.text("dest-prefix", "", "replace --prefix with this prefix at the destination"),
             Flag.bool("no-dest-prefix", false, "strip --prefix from the keys at the destination"),
+            Flag.number("rev", 0, "skip the initial copy and replicate changes from this revision on"),
+            Flag.number(
+                    "max-txn-ops",
+                    0,
+                    "split a revision into transactions of this size; 0 for no limit, or 128 from --output-release=3.6 on"),
+            Flag.text("dest-user", "", "authenticate at the destination as name[:password]"),
+            Flag.text("dest-password", "", "password for --dest-user, which is then only the name"),
             Flag.text("dest-cert", "", "client certificate file for the destination"),
             Flag.text("dest-key", "", "private key file for --dest-cert"),
             Flag.text("dest-cacert", "", "CA bundle for verifying the destination's certificates"),
@@ -44,9 +55,13 @@ public final class MirrorCommand {
     private final Client destination;
     private final int prefixLength;
     private final Key newPrefix;
+    /// 0 for no limit.
+    private final long maxTxnOps;
+
     private final AtomicLong copied = new AtomicLong();
 
-    private MirrorCommand(Client destination, Key prefix, Key newPrefix) {
+    private MirrorCommand(Client destination, Key prefix, Key newPrefix, long maxTxnOps) {
+        this.maxTxnOps = maxTxnOps;
         this.destination = destination;
         this.prefixLength = prefix.length();
         this.newPrefix = newPrefix;
@@ -62,12 +77,19 @@ public final class MirrorCommand {
         var newPrefix = flags.is("no-dest-prefix") || !flags.text("dest-prefix").isEmpty()
                 ? Session.key(flags.raw("dest-prefix"))
                 : prefix;
+        long maxTxnOps = flags.isGiven("max-txn-ops") || !session.has(Feature.CTL_MIRROR_TXN_LIMIT)
+                ? flags.number("max-txn-ops")
+                : ETCD_MAX_TXN_OPS;
+        session.needs(maxTxnOps >= 0, "--max-txn-ops must not be negative");
         var destination = session.client(destination(session));
         var source = session.client();
-        var mirror = new MirrorCommand(destination, prefix, newPrefix);
+        var mirror = new MirrorCommand(destination, prefix, newPrefix, maxTxnOps);
         var _ = Thread.ofVirtual().name("mirror-count").start(() -> mirror.tellOnAndOn(session));
         try {
-            mirror.copy(Mirror.of(source, KeyRange.prefix(prefix)));
+            long revision = flags.number("rev");
+            var keys = KeyRange.prefix(prefix);
+            // Revision 1 is the empty store, and its history may be compacted: etcdctl then copies everything.
+            mirror.follow(revision > 1 ? Mirror.at(source, keys, revision - 1) : mirror.copy(Mirror.of(source, keys)));
         } catch (EtcdException e) {
             throw new CommandException(ExitCode.ERROR, RpcException.told(e));
         }
@@ -81,7 +103,7 @@ public final class MirrorCommand {
         boolean encrypted =
                 certificate != null || key != null || authorities != null || !flags.is("dest-insecure-transport");
         return session.target()
-                .withoutLogin()
+                .as(GlobalFlags.login(flags.text("dest-user"), flags.text("dest-password"), session.passwords()))
                 .at(List.of(session.word(0)))
                 .with(new Target.Encryption(
                         authorities,
@@ -97,13 +119,17 @@ public final class MirrorCommand {
         return path.isEmpty() ? null : Path.of(path);
     }
 
-    private void copy(Mirror mirror) {
+    private Mirror copy(Mirror mirror) {
         mirror.base(page -> {
             for (var pair : page.kvs()) {
                 destination.kv().put(moved(pair.key()), pair.value());
                 copied.incrementAndGet();
             }
         });
+        return mirror;
+    }
+
+    private void follow(Mirror mirror) {
         try (var changes = mirror.changes()) {
             while (changes.hasNext()) {
                 replay(changes.next());
@@ -115,7 +141,7 @@ public final class MirrorCommand {
         var ops = new ArrayList<Op>();
         long revision = 0;
         for (var event : batch.events()) {
-            if (event.kv().modRevision() != revision) {
+            if (event.kv().modRevision() != revision || ops.size() == maxTxnOps) {
                 commit(ops);
                 revision = event.kv().modRevision();
             }

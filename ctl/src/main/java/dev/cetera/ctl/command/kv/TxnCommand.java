@@ -61,7 +61,7 @@ public final class TxnCommand {
         prompt(session, "failure requests (get, put, del):");
         block(in, line -> txn.addFailure(request(line)));
         var answer = session.call(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.IF_NOT_SENT, null, ExitCode.ERROR);
-        session.print(KeyPrinter.txn(answer));
+        session.print(KeyPrinter.txn(answer, session.outputRelease()));
     }
 
     private static void prompt(Session session, String text) {

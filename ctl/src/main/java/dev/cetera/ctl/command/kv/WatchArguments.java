@@ -73,6 +73,9 @@ record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
         if (revision > 0) {
             option = option.withStartRevision(revision);
         }
+        if (line.flags().is("progress-notify")) {
+            option = option.withProgress();
+        }
         return line.flags().is("prev-kv") ? option.withPrevious() : option;
     }
 }

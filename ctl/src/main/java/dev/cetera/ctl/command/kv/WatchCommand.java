@@ -5,6 +5,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.ClosedException;
 import dev.cetera.client.CompactedException;
 import dev.cetera.client.EtcdException;
+import dev.cetera.client.WatchOption;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Flag;
@@ -24,6 +25,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /// The `watch` command, which runs one watch from the command line or any number in interactive mode.
@@ -36,6 +38,7 @@ public final class WatchCommand {
                     .or("i"),
             Flag.bool("prefix", false, "watch all keys that start with the given key"),
             Flag.number("rev", 0, "start at this revision; 0 for new changes only"),
+            Flag.bool("progress-notify", false, "also print the periodic progress notifications"),
             Flag.bool("prev-kv", false, "also print the previous value with each event"));
 
     private WatchCommand() {}
@@ -48,29 +51,34 @@ public final class WatchCommand {
             return;
         }
         var words = WatchArguments.of(session.line(), session.arguments(), environment);
-        follow(session, session.client(), words);
+        follow(session, session.client(), words, new AtomicInteger());
         throw new CommandException(ExitCode.INTERRUPTED, "watch is canceled by the server");
     }
 
     /// Until the input ends, which is a failure.
     private static void interactive(Session session, List<String> preset) throws CommandException, IOException {
         var client = session.client();
+        var progressRequests = new AtomicInteger();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         for (var typed = in.readLine(); typed != null; typed = in.readLine()) {
             var line = RawText.ofLatin1(typed);
             var words = LineSplitter.of(line);
-            if ((words.size() < 2 && preset.isEmpty()) || words.isEmpty()) {
+            if (words.equals(List.of("progress"))) {
+                progressRequests.incrementAndGet();
+                client.watch().requestProgress();
+            } else if ((words.size() < 2 && preset.isEmpty()) || words.isEmpty()) {
                 session.complain("Invalid command " + line + " (command type or key is not provided)");
             } else if (!words.getFirst().equals("watch")) {
                 session.complain("Invalid command " + line + " (only support watch)");
             } else {
-                begin(session, client, words.subList(1, words.size()));
+                begin(session, client, words.subList(1, words.size()), progressRequests);
             }
         }
         throw new CommandException(ExitCode.INVALID_INPUT, "Error reading watch request line: EOF");
     }
 
-    private static void begin(Session session, Client client, List<String> words) throws CommandException {
+    private static void begin(Session session, Client client, List<String> words, AtomicInteger progressRequests)
+            throws CommandException {
         WatchArguments watch;
         try {
             watch = WatchArguments.of(
@@ -80,7 +88,7 @@ public final class WatchCommand {
         }
         var _ = Thread.ofVirtual().name("watch").start(() -> {
             try {
-                follow(session, client, watch);
+                follow(session, client, watch, progressRequests);
             } catch (CommandException e) {
                 if (!e.isTold()) {
                     session.complain("Error: " + e.getMessage());
@@ -94,13 +102,20 @@ public final class WatchCommand {
     }
 
     /// Prints what happens until the watch ends by itself.
-    private static void follow(Session session, Client client, WatchArguments words)
+    ///
+    /// @param progressRequests counts the `progress` lines of interactive mode; each prints the next notification
+    private static void follow(Session session, Client client, WatchArguments words, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
-        try (var batches = client.watch().open(words.keys(), words.option())) {
+        int served = progressRequests.get();
+        try (var batches = client.watch().open(words.keys(), words.option().withProgress())) {
             while (batches.hasNext()) {
                 var batch = batches.next();
                 if (!batch.isProgress()) {
                     show(session, ProtoMessages.watch(batch), words.exec());
+                } else if (words.option().progress() == WatchOption.Progress.TOLD || served < progressRequests.get()) {
+                    served = Math.min(served + 1, progressRequests.get());
+                    session.say("progress notify: " + batch.header().revision());
+                    session.print(KeyPrinter.watch(ProtoMessages.watch(batch)));
                 }
             }
         } catch (ClosedException e) {
@@ -124,17 +139,18 @@ public final class WatchCommand {
         }
         for (var event : answer.getEventsList()) {
             var failure = Exec.run(
-                    session,
-                    exec,
-                    Map.of(
-                            "ETCD_WATCH_REVISION",
-                            String.valueOf(answer.getHeader().getRevision()),
-                            "ETCD_WATCH_EVENT_TYPE",
-                            GoStrconv.quote(event.getType().name()),
-                            "ETCD_WATCH_KEY",
-                            GoStrconv.quote(event.getKv().getKey()),
-                            "ETCD_WATCH_VALUE",
-                            GoStrconv.quote(event.getKv().getValue())));
+                            session,
+                            exec,
+                            Map.of(
+                                    "ETCD_WATCH_REVISION",
+                                    String.valueOf(answer.getHeader().getRevision()),
+                                    "ETCD_WATCH_EVENT_TYPE",
+                                    GoStrconv.quote(event.getType().name()),
+                                    "ETCD_WATCH_KEY",
+                                    GoStrconv.quote(event.getKv().getKey()),
+                                    "ETCD_WATCH_VALUE",
+                                    GoStrconv.quote(event.getKv().getValue())))
+                    .failure();
             if (!failure.isEmpty()) {
                 var quoted = exec.stream().map(GoStrconv::quote).collect(Collectors.joining(" ", "[", "]"));
                 session.complain("command " + quoted + " error (" + failure + ")");

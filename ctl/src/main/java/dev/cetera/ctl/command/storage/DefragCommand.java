@@ -10,8 +10,10 @@ import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.LockedException;
+import dev.cetera.golang.GoDuration;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.schema.Backend;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,10 +25,15 @@ public final class DefragCommand {
     private static final Duration TOLD_AFTER = Duration.ofSeconds(1);
     private static final Duration ASKED_EVERY = Duration.ofMillis(50);
 
+    static final Flag LOCK_TIMEOUT =
+            Flag.duration("timeout", "0s", "time to wait for the lock on the backend file; 0 for no limit");
+
     public static final Command<Session> DEFRAG = Command.of(
             "defrag",
             "Reclaims free space in each endpoint's backend",
             DefragCommand::run,
+            Flag.bool("cluster", false, "defragment every member of the cluster, not only --endpoints"),
+            LOCK_TIMEOUT,
             Flag.text("data-dir", "", "defragment this data directory of a stopped member instead"));
 
     private DefragCommand() {}
@@ -48,17 +55,19 @@ public final class DefragCommand {
     private static void members(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
         var failed = false;
-        for (var endpoint : session.target().endpoints()) {
+        for (var endpoint : session.selectedEndpoints()) {
+            long begun = System.nanoTime();
             try {
                 var _ = rpc.callAt(
                         endpoint,
                         MaintenanceGrpc.getDefragmentMethod(),
                         DefragmentRequest.getDefaultInstance(),
                         session.timeout());
-                session.say("Finished defragmenting etcd member[" + endpoint + "]");
+                session.say("Finished defragmenting etcd member[" + endpoint + "]" + took(session, begun, ""));
             } catch (RpcException e) {
                 failed = true;
-                session.complain("Failed to defragment etcd member[" + endpoint + "] (" + e.getMessage() + ")");
+                session.complain("Failed to defragment etcd member[" + endpoint + "]" + took(session, begun, ".") + " ("
+                        + e.getMessage() + ")");
             }
         }
         if (failed) {
@@ -66,7 +75,13 @@ public final class DefragCommand {
         }
     }
 
-    private static Path database(String directory) throws IOException {
+    private static String took(Session session, long begunNanos, String end) {
+        return session.has(Feature.CTL_DETAILED_MESSAGES)
+                ? ". took " + GoDuration.text(Duration.ofNanos(System.nanoTime() - begunNanos)) + end
+                : "";
+    }
+
+    static Path database(String directory) throws IOException {
         var path = Path.of(directory).resolve("member").resolve("snap").resolve("db");
         if (!Files.exists(path)) {
             throw new IOException("open " + path + ": no such file or directory");
@@ -85,11 +100,15 @@ public final class DefragCommand {
     /// The database, once no member has it open; tells after a while what is waited for.
     static Backend unlocked(Session session, Path path, String hint) throws IOException, InterruptedException {
         long begun = System.nanoTime();
+        var limit = session.flags().duration(LOCK_TIMEOUT.name());
         boolean told = false;
         while (true) {
             try {
                 return Backend.open(Disk.real(), path);
             } catch (LockedException e) {
+                if (limit.isPositive() && System.nanoTime() - begun > limit.toNanos()) {
+                    throw new IOException("timed out waiting for the lock on " + GoStrconv.quote(path.toString()), e);
+                }
                 if (!told && System.nanoTime() - begun > TOLD_AFTER.toNanos()) {
                     told = true;
                     session.complain(hint);

@@ -3,6 +3,7 @@ package dev.cetera.ctl.command.storage;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.migrate.Migration;
+import dev.cetera.ctl.migrate.StorageVersionMigration;
 import dev.cetera.ctl.migrate.V2StoreLoader;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
@@ -10,18 +11,24 @@ import dev.cetera.ctl.session.Session;
 import dev.cetera.disk.Disk;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.v2.V2Node;
+import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The `migrate` command, which converts v2 keys to v3 keys in the data directory of a stopped member.
+/// The `migrate` command, which works on the data directory of a stopped member. It converts v2 keys to v3 keys, as
+/// etcdctl 3.3 does, or with `--target-version` changes the storage version, as etcdutl does.
 public final class MigrateCommand {
     public static final Command<Session> MIGRATE = Command.of(
             "migrate",
-            "Converts a stopped member's v2 keys to v3 keys",
+            "Converts a stopped member's v2 keys to v3 keys, or changes its storage version",
             MigrateCommand::run,
+            Flag.text(
+                    "target-version", "", "change the storage version to this X.Y, at least 3.5, and convert no keys"),
+            Flag.bool("force", false, "set --target-version even if the checks fail"),
+            DefragCommand.LOCK_TIMEOUT,
             Flag.bool("no-ttl", false, "skip keys that have a TTL"),
             Flag.text("data-dir", "", "the member's data directory"),
             Flag.text("wal-dir", "", "the member's WAL directory"),
@@ -31,6 +38,11 @@ public final class MigrateCommand {
 
     private static void run(Session session) throws CommandException, InterruptedException {
         var flags = session.flags();
+        if (flags.isGiven("target-version")) {
+            changeStorageVersion(session);
+            return;
+        }
+        session.needs(!flags.is("force"), "--force requires --target-version");
         var transformer = flags.text("transformer");
         if (transformer.isEmpty()) {
             session.say("using default transformer");
@@ -53,6 +65,42 @@ public final class MigrateCommand {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
         session.say("finished transforming keys");
+    }
+
+    private static void changeStorageVersion(Session session) throws CommandException, InterruptedException {
+        var flags = session.flags();
+        session.needs(!flags.text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
+        session.needs(
+                !flags.is("no-ttl") && flags.text("transformer").isEmpty(),
+                "--no-ttl and --transformer cannot be used with --target-version");
+        Version target;
+        try {
+            target = StorageVersionMigration.parseTarget(flags.text("target-version"));
+        } catch (IllegalArgumentException e) {
+            throw CommandException.badArguments(String.valueOf(e.getMessage()));
+        }
+        try {
+            var database = DefragCommand.database(flags.text("data-dir"));
+            var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
+            try (var backend = DefragCommand.unlocked(session, database, hint)) {
+                var migration = new StorageVersionMigration(backend, target);
+                if (migration.current().equals(target)) {
+                    session.log("storage version up-to-date");
+                    return;
+                }
+                var obstacle = migration.obstacle(V2StoreCheckCommand.readLog(flags));
+                if (obstacle.isPresent()) {
+                    if (!flags.is("force")) {
+                        throw new CommandException(ExitCode.ERROR, obstacle.get());
+                    }
+                    session.log("forcing the storage version despite: " + obstacle.get());
+                }
+                migration.apply();
+                session.log("updated storage version to " + target.shortText());
+            }
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
+        }
     }
 
     private static V2StoreLoader tree(Path snap, Path wal) throws IOException {

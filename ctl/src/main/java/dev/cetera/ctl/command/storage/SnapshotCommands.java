@@ -14,13 +14,17 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.ctl.snapshot.Restore;
+import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.mvcc.Outcome;
+import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,7 +36,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster.
+/// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster,
+/// and `hashkv`, which hashes the history in such a file.
 public final class SnapshotCommands {
     public static final Command<Session> SNAPSHOT = Command.group(
             "snapshot <subcommand>",
@@ -62,6 +67,15 @@ public final class SnapshotCommands {
                                     "http://localhost:2380",
                                     "URLs at which the other members reach this one"),
                             Flag.text("name", "default", "this member's name in --initial-cluster"),
+                            Flag.number(
+                                    "bump-revision",
+                                    0,
+                                    "raise the latest revision by this much; requires --mark-compacted"),
+                            Flag.bool(
+                                    "mark-compacted",
+                                    false,
+                                    "mark the raised revision as compacted, so that clients reload their caches"),
+                            Flag.number("initial-memory-map-size", 0, "ignored; accepted for etcdutl's scripts"),
                             Flag.bool(
                                     "skip-hash-check",
                                     false,
@@ -74,6 +88,12 @@ public final class SnapshotCommands {
                                     The simple output format is one line of comma-separated fields:
                                     hash, revision, total keys, total size.
                                     """)));
+
+    public static final Command<Session> HASHKV = Command.of(
+            "hashkv <filename>",
+            "Shows a hash of the key-value history in a snapshot or backend file",
+            SnapshotCommands::hashKv,
+            Flag.number("rev", 0, "hash the history up to this revision; 0 for all of it"));
 
     private static final int CHUNK_BYTES = 1 << 16;
 
@@ -88,8 +108,9 @@ public final class SnapshotCommands {
         } catch (IOException e) {
             throw CommandException.badArguments("could not open " + part + " (" + reason(e, "open") + ")");
         }
+        String version;
         try {
-            receive(session, part);
+            version = receive(session, part);
         } catch (EtcdException | IOException | CommandException e) {
             Files.deleteIfExists(part);
             throw switch (e) {
@@ -105,6 +126,9 @@ public final class SnapshotCommands {
                     ExitCode.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
         }
         session.say("Snapshot saved at " + session.word(0));
+        if (!version.isEmpty() && session.has(Feature.CTL_STORAGE_COLUMNS)) {
+            session.say("Server version " + version);
+        }
     }
 
     /// However long a snapshot takes, it has no limit but one that was meant for it: the variable of the
@@ -117,7 +141,8 @@ public final class SnapshotCommands {
                 : maintenance;
     }
 
-    private static void receive(Session session, Path part) throws CommandException, IOException {
+    /// Returns the storage version that the member reports; empty for none.
+    private static String receive(Session session, Path part) throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot();
                 var out = FileChannel.open(part, StandardOpenOption.WRITE)) {
             var chunk = new byte[CHUNK_BYTES];
@@ -140,28 +165,59 @@ public final class SnapshotCommands {
                         ExitCode.INTERRUPTED, "sha256 checksum not found [bytes: " + out.size() + "]");
             }
             out.force(true);
+            return snapshot.storageVersion();
         }
     }
 
     private static void status(Session session) throws CommandException {
         session.needs(session.words().size() == 1, "snapshot status requires exactly one argument");
-        var _ = session.format();
-        var path = Path.of(session.word(0));
-        if (!Files.exists(path)) {
-            throw new CommandException(ExitCode.ERROR, "stat " + path + ": no such file or directory");
-        }
+        var path = existingFile(session);
+        boolean storage = session.has(Feature.CTL_STORAGE_COLUMNS);
         try {
             var status = SnapshotStatus.of(Disk.real(), path);
-            session.print(
-                    SnapshotPrinter.status(status.hash(), status.revision(), status.totalKeys(), status.totalSize()));
+            long keys = storage ? KeyHistory.liveKeys(Disk.real(), path) : status.totalKeys();
+            session.print(SnapshotPrinter.status(
+                    status.hash(),
+                    status.revision(),
+                    keys,
+                    status.totalSize(),
+                    storage ? status.storageVersion() : null));
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 
+    private static void hashKv(Session session) throws CommandException {
+        session.needs(session.words().size() == 1, "hashkv requires exactly one argument");
+        var path = existingFile(session);
+        try {
+            switch (KeyHistory.hash(Disk.real(), path, session.flags().number("rev"))) {
+                case Outcome.Done(var hash) ->
+                    session.print(SnapshotPrinter.hashKv(
+                            Integer.toUnsignedLong(hash.hash()), hash.revision(), hash.compactRevision()));
+                case Outcome.Refused(var why) ->
+                    throw new CommandException(ExitCode.ERROR, why.text().replace("etcdserver: ", ""));
+            }
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
+        }
+    }
+
+    private static Path existingFile(Session session) throws CommandException {
+        var _ = session.format();
+        var path = Path.of(session.word(0));
+        if (!Files.exists(path)) {
+            throw new CommandException(ExitCode.ERROR, "stat " + path + ": no such file or directory");
+        }
+        return path;
+    }
+
     private static void restore(Session session) throws CommandException, IOException {
         var flags = session.flags();
         session.needs(session.words().size() == 1, "snapshot restore requires exactly one argument");
+        long bump = flags.number("bump-revision");
+        session.needs(bump >= 0, "--bump-revision must not be negative");
+        session.needs((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
         var name = flags.text("name");
         var resolved = founding(session, name);
         var member = resolved.members().stream()
@@ -174,13 +230,21 @@ public final class SnapshotCommands {
         var wal = flags.text("wal-dir").isEmpty()
                 ? base.resolve("member").resolve("wal")
                 : Path.of(flags.text("wal-dir"));
-        if (Files.exists(base)) {
+        if (!RestoreDirectories.isVacant(base)) {
+            var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
             throw new CommandException(
-                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + " exists");
+                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + problem);
         }
-        var snap = base.resolve("member").resolve("snap");
-        copy(session, Path.of(session.word(0)), snap);
-        new Restore(Disk.real(), snap, wal, resolved, member).run();
+        if (!RestoreDirectories.isVacant(wal)) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, "wal-dir " + GoStrconv.quote(wal.toString()) + " exists");
+        }
+        try (var directories = new RestoreDirectories(Disk.real(), base, wal)) {
+            directories.create();
+            copy(session, Path.of(session.word(0)), directories.snap());
+            new Restore(Disk.real(), directories.snap(), directories.wal(), resolved, member, bump).run();
+            directories.publish();
+        }
         for (var each : resolved.members()) {
             session.log("etcdserver/membership: added member " + Long.toHexString(each.id()) + " ["
                     + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(resolved.clusterId()));
@@ -207,7 +271,7 @@ public final class SnapshotCommands {
         if (!Files.exists(from)) {
             throw new CommandException(ExitCode.INVALID_INPUT, "open " + from + ": no such file or directory");
         }
-        Files.createDirectories(snap, SnapshotFile.PRIVATE);
+
         var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try (var progress = session.progress(
                 ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoHumanize::bytes)) {

@@ -1,0 +1,52 @@
+package dev.cetera.ctl.command.cluster;
+
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.print.ClusterPrinter;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+
+/// The `downgrade` commands, which lower the cluster version by one minor version with etcd's Downgrade RPC.
+public final class DowngradeCommands {
+    public static final Command<Session> DOWNGRADE = Command.group(
+            "downgrade <subcommand>",
+            "Lowers the cluster version",
+            List.of(),
+            List.of(
+                    Command.of(
+                            "validate <TARGET_VERSION>",
+                            "Checks that the cluster can be downgraded to a version",
+                            session -> run(session, DowngradeAction.VALIDATE, target(session))),
+                    Command.of(
+                            "enable <TARGET_VERSION>",
+                            "Starts a downgrade to a version",
+                            session -> run(session, DowngradeAction.ENABLE, target(session))),
+                    Command.of(
+                            "cancel",
+                            "Cancels the downgrade in progress",
+                            session -> run(session, DowngradeAction.CANCEL, ""))));
+
+    private DowngradeCommands() {}
+
+    private static String target(Session session) throws CommandException {
+        session.needs(!session.words().isEmpty(), "TARGET_VERSION not provided");
+        session.needs(session.words().size() == 1, "too many arguments");
+        session.needs(!session.word(0).isEmpty(), "target version not provided");
+        return session.word(0);
+    }
+
+    private static void run(Session session, DowngradeAction action, String version)
+            throws CommandException, IOException {
+        var request = DowngradeRequest.newBuilder()
+                .setAction(action)
+                .setVersion(version)
+                .build();
+        var response = session.order(MaintenanceGrpc.getDowngradeMethod(), request);
+        session.print(ClusterPrinter.downgrade(action.name().toLowerCase(Locale.ROOT), response));
+    }
+}

@@ -1,0 +1,41 @@
+package dev.cetera.ctl.migrate;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.snap.Snapshots;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What a member would replay at its next start. Immutable.
+///
+/// @param snapshot the newest snapshot file that the WAL records; null if there is none
+/// @param replay the WAL after that snapshot, including uncommitted entries
+public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
+    /// Reads both directories without changing them.
+    public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory) throws IOException {
+        var marks = Wal.validSnapshots(disk, walDirectory);
+        var snapshot = new Snapshots(disk, snapDirectory, (level, text) -> {})
+                .newest(meta -> marks.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
+        var start = snapshot == null
+                ? Wal.SnapshotMark.NONE
+                : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
+        return new MemberLog(snapshot, Wal.read(disk, walDirectory, start));
+    }
+
+    /// Decodes the entries that are not configuration changes.
+    List<EntryPayload> payloads() throws IOException {
+        var all = new ArrayList<EntryPayload>();
+        for (var entry : replay.entries()) {
+            if (entry.type() == EntryType.NORMAL) {
+                all.add(EntryPayload.decode(entry.data()));
+            }
+        }
+        return all;
+    }
+}

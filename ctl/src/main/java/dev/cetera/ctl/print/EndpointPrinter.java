@@ -1,0 +1,219 @@
+package dev.cetera.ctl.print;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoHumanize;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// Formats the results of the `endpoint` commands. Stateless.
+public final class EndpointPrinter {
+    private EndpointPrinter() {}
+
+    /// How an endpoint does.
+    ///
+    /// @param error empty if it is healthy
+    public record Health(String endpoint, Duration took, String error) {
+        public boolean isGood() {
+            return error.isEmpty();
+        }
+    }
+
+    /// Formats the health of endpoints.
+    ///
+    /// @param complaints the error stream, for the lines of the simple format that do not go to standard output
+    public static Printable health(List<Health> all, Output complaints) {
+        var table = new Table(
+                List.of("endpoint", "health", "took", "error"),
+                all.stream()
+                        .map(each -> List.of(
+                                each.endpoint(),
+                                String.valueOf(each.isGood()),
+                                GoDuration.text(each.took()),
+                                each.error()))
+                        .toList());
+        return new Printable(
+                out -> all.forEach(each -> (each.isGood() && out.has(Feature.CTL_HEALTH_ON_STDOUT) ? out : complaints)
+                        .line(each.endpoint()
+                                + (each.isGood()
+                                        ? " is healthy: successfully committed proposal: took = "
+                                                + GoDuration.text(each.took())
+                                        : " is unhealthy: failed to commit proposal: " + each.error()))),
+                out -> {
+                    for (var each : all) {
+                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
+                        out.field("Health", each.isGood());
+                        out.field("Took", GoDuration.text(each.took()));
+                        out.field("Error", each.error());
+                        out.line("");
+                    }
+                },
+                table,
+                () -> all.stream().map(EndpointPrinter::json).collect(Collectors.joining(",", "[", "]")),
+                null);
+    }
+
+    private static String json(Health each) {
+        var json = new JsonPrinter()
+                .open()
+                .name("endpoint")
+                .text(each.endpoint())
+                .name("health")
+                .raw(each.isGood())
+                .name("took")
+                .text(GoDuration.text(each.took()));
+        if (!each.isGood()) {
+            json.name("error").text(each.error());
+        }
+        return json.close().toString();
+    }
+
+    /// What an endpoint says of itself.
+    public record Status(String endpoint, StatusResponse answer) {}
+
+    public static Printable status(List<Status> all, Output style) {
+        boolean learners = style.has(Feature.CTL_LEARNER_COLUMNS);
+        boolean storage = style.has(Feature.CTL_STORAGE_COLUMNS);
+        var table = new Columns<Status>()
+                .add("endpoint", Status::endpoint)
+                .add("ID", each -> Long.toHexString(each.answer().getHeader().getMemberId()))
+                .add("version", each -> each.answer().getVersion())
+                .addIf(storage, "storage version", each -> each.answer().getStorageVersion())
+                .add("db size", each -> GoHumanize.bytes(each.answer().getDbSize()))
+                .addIf(storage, "in use", each -> GoHumanize.bytes(each.answer().getDbSizeInUse()))
+                .addIf(storage, "percentage not in use", each -> percentUnused(each.answer()) + "%")
+                .addIf(storage, "quota", each -> GoHumanize.bytes(each.answer().getDbSizeQuota()))
+                .add(
+                        "is leader",
+                        each -> each.answer().getLeader()
+                                == each.answer().getHeader().getMemberId())
+                .addIf(learners, "is learner", each -> each.answer().getIsLearner())
+                .add("raft term", each -> Long.toUnsignedString(each.answer().getRaftTerm()))
+                .add("raft index", each -> Long.toUnsignedString(each.answer().getRaftIndex()))
+                .addIf(
+                        learners,
+                        "raft applied index",
+                        each -> Long.toUnsignedString(each.answer().getRaftAppliedIndex()))
+                .addIf(
+                        learners,
+                        "errors",
+                        each -> String.join(", ", each.answer().getErrorsList()))
+                .addIf(
+                        storage,
+                        "downgrade target version",
+                        each -> each.answer().getDowngradeInfo().getTargetVersion())
+                .addIf(
+                        storage,
+                        "downgrade enabled",
+                        each -> each.answer().getDowngradeInfo().getEnabled())
+                .table(all);
+        return new Printable(
+                out -> table.simple().forEach(out::line),
+                out -> all.forEach(each -> fields(out, each)),
+                table,
+                () -> all.stream()
+                        .map(each -> json(
+                                each.endpoint(), "Status", storage ? each.answer() : withoutStorage(each.answer())))
+                        .collect(Collectors.joining(",", "[", "]")),
+                null);
+    }
+
+    private static long percentUnused(StatusResponse answer) {
+        return answer.getDbSize() == 0 ? 0 : 100 - answer.getDbSizeInUse() * 100 / answer.getDbSize();
+    }
+
+    private static StatusResponse withoutStorage(StatusResponse answer) {
+        return answer.toBuilder()
+                .clearStorageVersion()
+                .clearDbSizeQuota()
+                .clearDowngradeInfo()
+                .build();
+    }
+
+    private static String json(String endpoint, String name, Message answer) {
+        return new JsonPrinter()
+                .open()
+                .name("Endpoint")
+                .text(endpoint)
+                .name(name)
+                .message(answer)
+                .close()
+                .toString();
+    }
+
+    private static void fields(Output out, Status each) {
+        boolean learners = out.has(Feature.CTL_LEARNER_COLUMNS);
+        boolean storage = out.has(Feature.CTL_STORAGE_COLUMNS);
+        var answer = each.answer();
+        Printable.header(out, answer.getHeader());
+        out.field("Version", GoStrconv.quote(answer.getVersion()));
+        if (storage) {
+            out.field("StorageVersion", GoStrconv.quote(answer.getStorageVersion()));
+        }
+        out.field("DBSize", answer.getDbSize());
+        if (storage) {
+            out.field("DBSizeInUse", answer.getDbSizeInUse());
+            out.field("DBSizeQuota", answer.getDbSizeQuota());
+        }
+        out.field("Leader", Long.toUnsignedString(answer.getLeader()));
+        if (learners) {
+            out.field("IsLearner", answer.getIsLearner());
+        }
+        out.field("RaftIndex", Long.toUnsignedString(answer.getRaftIndex()));
+        out.field("RaftTerm", Long.toUnsignedString(answer.getRaftTerm()));
+        if (learners) {
+            out.field("RaftAppliedIndex", Long.toUnsignedString(answer.getRaftAppliedIndex()));
+            out.field("Errors", "[" + String.join(" ", answer.getErrorsList()) + "]");
+        }
+        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
+        if (storage) {
+            out.field(
+                    "DowngradeTargetVersion",
+                    GoStrconv.quote(answer.getDowngradeInfo().getTargetVersion()));
+            out.field("DowngradeEnabled", answer.getDowngradeInfo().getEnabled());
+        }
+        out.line("");
+    }
+
+    /// The hash of what an endpoint stores.
+    public record Hash(String endpoint, HashKVResponse answer) {}
+
+    public static Printable hashes(List<Hash> all, Output style) {
+        boolean revision = style.has(Feature.CTL_STORAGE_COLUMNS);
+        var table = new Columns<Hash>()
+                .add("endpoint", Hash::endpoint)
+                .add("hash", each -> Integer.toUnsignedString(each.answer().getHash()))
+                .addIf(revision, "hash revision", each -> each.answer().getHashRevision())
+                .table(all);
+        return new Printable(
+                out -> table.simple().forEach(out::line),
+                out -> {
+                    for (var each : all) {
+                        Printable.header(out, each.answer().getHeader());
+                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
+                        out.field("Hash", Integer.toUnsignedString(each.answer().getHash()));
+                        if (revision) {
+                            out.field("HashRevision", each.answer().getHashRevision());
+                        }
+                        out.line("");
+                    }
+                },
+                table,
+                () -> all.stream()
+                        .map(each -> json(
+                                each.endpoint(),
+                                "HashKV",
+                                revision
+                                        ? each.answer()
+                                        : each.answer().toBuilder()
+                                                .clearHashRevision()
+                                                .build()))
+                        .collect(Collectors.joining(",", "[", "]")),
+                null);
+    }
+}

@@ -1,0 +1,118 @@
+package dev.cetera.ctl.snapshot;
+
+import dev.cetera.disk.Disk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/// The directories that a restore fills. The member directory is built under a temporary name and renamed at the end,
+/// so no member can start on half a restore. Closing before [#publish] removes everything that the restore created. The
+/// data and WAL directories may be mount points or links, and are never replaced. Confined to one thread.
+public final class RestoreDirectories implements AutoCloseable {
+    private static final String STAGING = "member.restoring";
+
+    /// The directory at the root of every new ext4 volume.
+    private static final String LOST_AND_FOUND = "lost+found";
+
+    private final Disk disk;
+    private final Path member;
+    private final Path staging;
+    private final Path wal;
+    /// The directories that did not exist, each before its parent.
+    private final ArrayDeque<Path> created = new ArrayDeque<>();
+
+    private boolean published;
+
+    /// Both directories must be [vacant][#isVacant].
+    public RestoreDirectories(Disk disk, Path dataDirectory, Path walDirectory) {
+        this.disk = disk;
+        this.member = dataDirectory.toAbsolutePath().resolve("member");
+        this.staging = member.resolveSibling(STAGING);
+        var normalWal = walDirectory.toAbsolutePath().normalize();
+        this.wal = normalWal.startsWith(member.normalize())
+                ? staging.resolve(member.normalize().relativize(normalWal))
+                : walDirectory.toAbsolutePath();
+    }
+
+    /// Whether a directory is absent, or holds nothing but `lost+found` and the leftover of a killed restore.
+    public static boolean isVacant(Path directory) {
+        try {
+            return !Files.exists(directory, LinkOption.NOFOLLOW_LINKS)
+                    || contents(directory).stream().allMatch(each -> each.endsWith(STAGING));
+        } catch (IOException e) {
+            return false; // a file, a dangling link, or not readable
+        }
+    }
+
+    public void create() throws IOException {
+        deleteTree(staging);
+        create(snap());
+        create(wal);
+    }
+
+    public Path snap() {
+        return staging.resolve("snap");
+    }
+
+    public Path wal() {
+        return wal;
+    }
+
+    /// Gives the member directory its name, durably.
+    public void publish() throws IOException {
+        for (var directory : created) {
+            disk.syncDirectory(directory.resolve(".."));
+        }
+        disk.rename(staging, member);
+        published = true;
+        disk.syncDirectory(member.resolve(".."));
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (published) {
+            return;
+        }
+        deleteTree(staging);
+        if (Files.isDirectory(wal)) {
+            for (var each : contents(wal)) {
+                var name = each.getFileName().toString();
+                if (name.endsWith(".wal") || name.endsWith(".tmp")) {
+                    Files.delete(each);
+                }
+            }
+        }
+        for (var directory : created) {
+            Files.deleteIfExists(directory);
+        }
+    }
+
+    private void create(Path directory) throws IOException {
+        var parent = directory.getParent();
+        if (parent != null && !Files.isDirectory(parent)) {
+            create(parent);
+        }
+        if (!Files.isDirectory(directory)) {
+            created.push(Files.createDirectory(directory, SnapshotFile.PRIVATE));
+        }
+    }
+
+    private static List<Path> contents(Path directory) throws IOException {
+        try (var all = Files.list(directory)) {
+            return all.filter(each -> !each.endsWith(LOST_AND_FOUND)).toList();
+        }
+    }
+
+    private static void deleteTree(Path root) throws IOException {
+        if (Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
+            try (var all = Files.walk(root)) {
+                for (var each : all.toList().reversed()) {
+                    Files.delete(each);
+                }
+            }
+        }
+    }
+}
