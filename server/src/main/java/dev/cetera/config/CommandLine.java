@@ -2,7 +2,6 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
-import dev.cetera.version.Releases;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,8 +41,8 @@ public final class CommandLine {
         var reader = new FlagReader();
         try {
             return new Outcome.Run(Config.of(reader.read(args, environment)), reader.notes());
-        } catch (FlagReader.VersionRequested _) {
-            return new Outcome.Print(version(), "");
+        } catch (FlagReader.VersionRequested requested) {
+            return new Outcome.Print(version(requested.release), "");
         } catch (Flags.HelpRequested _) {
             return new Outcome.Print(ServerFlags.help(), ServerFlags.USAGE);
         } catch (Flags.BadFlag bad) {
@@ -59,8 +58,8 @@ public final class CommandLine {
         return String.valueOf(thrown.getMessage());
     }
 
-    private static String version() {
-        return "etcd Version: " + Releases.DEFAULT.text()
+    private static String version(String release) {
+        return "etcd Version: " + release
                 + "\nGit SHA: Not provided\n" + "Go Version: java"
                 + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n";
     }

@@ -4,6 +4,7 @@ import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Releases;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,12 @@ final class FlagReader {
     /// `--version` was among the arguments.
     static final class VersionRequested extends Exception {
         private static final long serialVersionUID = 1;
+        /// The version to print, such as `3.6.14`.
+        final String release;
+
+        VersionRequested(String release) {
+            this.release = release;
+        }
     }
 
     /// Returns the validated flags, with the defaults that depend on other flags filled in.
@@ -89,7 +97,7 @@ final class FlagReader {
             throw contradiction("'" + first + "' is not a valid flag");
         }
         if (flags.bool("version")) {
-            throw new VersionRequested();
+            throw new VersionRequested(requestedRelease(environment));
         }
         if (flags.text("config-file").isEmpty()) {
             readEnvironment(environment);
@@ -121,6 +129,15 @@ final class FlagReader {
         }
         DefaultHost.fillIn(flags, notes);
         return flags;
+    }
+
+    /// The release that the argument or its variable names. An invalid variable counts as absent, because `--version`
+    /// succeeds in any environment.
+    private String requestedRelease(Map<String, String> environment) {
+        var spec = flags.spec("initial-cluster-release");
+        var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
+        return Objects.requireNonNullElse(Releases.named(name), Releases.DEFAULT)
+                .text();
     }
 
     /// The lines to log, also after [#read] has failed.

@@ -136,7 +136,8 @@ final class ServerFlags {
                 "",
                 SERVED,
                 "Path to a YAML or JSON configuration file. All other flags and variables are ignored."));
-        silent.add(flag("version", BOOL, "false", SERVED, "Print the version and exit."));
+        silent.add(
+                flag("version", BOOL, "false", SERVED, "Print the version of the initial cluster release and exit."));
         for (var name : List.of(
                 "cluster-active-size",
                 "cluster-remove-delay",

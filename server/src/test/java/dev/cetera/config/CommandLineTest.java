@@ -286,6 +286,27 @@ final class CommandLineTest {
     }
 
     @Test
+    void versionIsThatOfTheRequestedRelease() {
+        var variable = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6");
+        assertThat(version(variable, "--version")).isEqualTo("etcd Version: 3.6.14");
+        assertThat(version(Map.of(), "--version", "--initial-cluster-release=3.5"))
+                .isEqualTo("etcd Version: 3.5.33");
+        assertThat(version(variable, "--initial-cluster-release=3.4", "--version"))
+                .isEqualTo("etcd Version: 3.4.45");
+    }
+
+    @Test
+    void versionIsPrintedDespiteInvalidVariables() {
+        var invalid = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.9", "ETCD_SNAPSHOT_COUNT", "many");
+        assertThat(version(invalid, "--version")).isEqualTo("etcd Version: 3.3.27");
+    }
+
+    private static String version(Map<String, String> environment, String... args) {
+        var print = (Outcome.Print) CommandLine.read(List.of(args), environment);
+        return print.out().lines().findFirst().orElseThrow();
+    }
+
+    @Test
     void aFlagBeatsAVariableBeatsADefault() {
         var environment = Map.of(
                 "ETCD_NAME", "env", "ETCD_SNAPSHOT_COUNT", "7", "ETCD_FOO", "bar", "ETCD_MAX_WALS", "", "HOME", "/");
