@@ -109,6 +109,9 @@ public enum Refusal {
     /// Specific to Cetera: etcd proposes the alarm, and 3.5 members crash at it.
     UNKNOWN_ALARM_TYPE(Code.INVALID_ARGUMENT, "etcdserver: unknown alarm type"),
 
+    /// The form of [#OLD_AUTH_REVISION] since etcd 3.4.
+    AUTH_STORE_REVISION_OLD(Code.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
+
     /// A login at a member whose JWT configuration has no private key.
     VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
 

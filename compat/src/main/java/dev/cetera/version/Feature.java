@@ -139,6 +139,42 @@ public enum Feature {
 
     /// Adding a member needs connections to a quorum of the enlarged cluster, not to all voters.
     ADD_MEMBER_WITH_QUORUM(since("3.5.30", "3.6.11")),
+    /// With authentication enabled, Status and MemberList need an authenticated caller.
+    STATUS_NEEDS_USER(since("3.4.0")),
+
+    /// With authentication enabled, Status needs the root role.
+    STATUS_NEEDS_ROOT(since("3.4.0").and(before("3.5.0"))),
+
+    /// AuthStatus needs no root role.
+    PUBLIC_AUTH_STATUS(since("3.7.0")),
+
+    /// An old auth revision and an invalid token in an Alarm call have status codes, and a rejected watch names its
+    /// cause.
+    CODED_AUTH_ERRORS(since("3.4.0")),
+
+    /// All auth errors of the Maintenance service have status codes, and `not capable` is FailedPrecondition.
+    CODED_MAINTENANCE_ERRORS(since("3.6.0")),
+
+    /// A watch with a negative start revision is rejected.
+    NEGATIVE_WATCH_REVISION_REJECTED(since("3.4.0")),
+
+    /// Alarm responses have a header.
+    ALARM_HEADER(since("3.5.0")),
+
+    /// RoleGet shows one permission for all keys as that of the role root.
+    ROOT_ROLE_PERMISSION(since("3.6.0")),
+
+    /// The gateway serves `/v3beta` as `/v3`, and its errors have the field order of etcd's own builds.
+    GATEWAY_V3(since("3.4.0")),
+
+    /// The gateway has the errors and the lenient parsing of grpc-gateway v2.
+    GATEWAY_V2_RUNTIME(since("3.6.0")),
+
+    /// `/health` has the field `reason`, and waits for a read as long as any other request does.
+    HEALTH_REASON(since("3.4.0")),
+
+    /// `/readyz` fails on a learner.
+    NON_LEARNER_CHECK(since("3.5.0")),
 
     /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
     TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),

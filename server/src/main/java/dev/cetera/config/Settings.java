@@ -76,6 +76,13 @@ public final class Settings {
         return FeatureGate.named(name).isOn(this);
     }
 
+    /// Returns the stage of every feature gate, `ALPHA` or `BETA`, by the gate's name.
+    public static Map<String, String> gateStages() {
+        var stages = new TreeMap<String, String>();
+        FeatureGate.ALL.forEach(gate -> stages.put(gate.name(), gate.beta() ? "BETA" : "ALPHA"));
+        return stages;
+    }
+
     /// The pairs of `--feature-gates`.
     Map<?, ?> gates() {
         return value(FeatureGate.FLAG, Map.class);

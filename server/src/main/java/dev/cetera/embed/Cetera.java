@@ -1,10 +1,12 @@
 package dev.cetera.embed;
 
+import dev.cetera.cluster.Member;
 import dev.cetera.config.Clustering.Beginning;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Profiling;
 import dev.cetera.config.ReleaseDefaults;
+import dev.cetera.config.Settings;
 import dev.cetera.config.Url;
 import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
@@ -16,6 +18,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.MemoryBudget;
+import dev.cetera.metrics.ClusterMetrics;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
@@ -138,7 +141,11 @@ public final class Cetera implements AutoCloseable {
         }
         var dialing = listeners.dialing();
         var messages = new PeerTransport(
-                eventLoops, dialing, peerOptions(), new PrometheusTransportMetrics(metrics.peers), TimeSource.system());
+                eventLoops,
+                dialing,
+                peerOptions(),
+                new PrometheusTransportMetrics(metrics.peers, metrics.cluster),
+                TimeSource.system());
         link = messages;
         var questions = new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
         calls = questions;
@@ -150,10 +157,21 @@ public final class Cetera implements AutoCloseable {
         member = running;
         var node = running.node();
         follow(node);
+        metrics.cluster.follow(
+                node.memberId(),
+                () -> node.members().stream().map(Member::id).toList(),
+                peerId -> messages.activeSince(peerId).isPresent(),
+                () -> node.alarms().stream()
+                        .map(alarm -> new ClusterMetrics.Alarm(
+                                alarm.getMemberID(), alarm.getAlarm().name()))
+                        .toList());
         listeners.describeClients();
         serveMeasuring(listeners, node);
         var all = new Services(node, limits, metrics, running.services(), certificates());
         services = all;
+        if (config.settings().gate("StopGRPCServiceOnDefrag")) {
+            all.reportDefragmentation();
+        }
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
         peer.serve(all, PeerEndpoints.router(node));
@@ -275,7 +293,8 @@ public final class Cetera implements AutoCloseable {
             throws IOException {
         var addresses = listeners.clients();
         var gateway = new Gateway(
-                local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis(), eventLoops.clientMemory());
+                        local, maxMessageBytes, ConnectionTimeouts.DEFAULT.requestMillis(), eventLoops.clientMemory())
+                .presenting(release);
         var port = MuxListener.forClients(
                 eventLoops,
                 addresses,
@@ -376,6 +395,9 @@ public final class Cetera implements AutoCloseable {
         metrics.server.clusterVersion(() -> series(node.clusterVersion()));
         metrics.mvcc.currentRevision.follow(node::revision);
         metrics.server.authRevision.follow(node::authRevision);
+        Settings.gateStages()
+                .forEach((name, stage) -> metrics.cluster.featureGate(
+                        name, stage, config.settings().gate(name)));
     }
 
     /// A client is whom its certificate names where clients must show one.

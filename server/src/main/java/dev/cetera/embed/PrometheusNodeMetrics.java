@@ -13,6 +13,8 @@ import dev.cetera.node.spi.NodeMetrics;
 import dev.cetera.rpc.watch.WatchLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 
 /// Exports a member's events and state as Prometheus metrics. Thread-safe.
 record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
@@ -44,6 +46,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
         metrics.mvcc.backendBytes.follow(() -> member.backend().size());
         metrics.mvcc.backendBytesInUse.follow(() -> member.backend().sizeInUse());
         metrics.mvcc.compactRevision.follow(() -> member.store().view().compactRevision());
+        metrics.mvcc.openReadTransactions.follow(() -> member.backend().openReadTransactions());
         metrics.mvcc.keys.follow(() -> keys(member.store()));
         metrics.mvcc.watchStreams.follow(() -> watches.turns().counters().streams());
         metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
@@ -85,6 +88,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     public void snapshotSaved(long encodingNanos, long nanos) {
         metrics.disk.snapshotMarshal.observeNanos(encodingNanos);
         metrics.disk.snapshotSave.observeNanos(nanos);
+        metrics.disk.snapshotSync.observeNanos(nanos - encodingNanos);
     }
 
     @Override
@@ -144,7 +148,49 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     @Override
     public void compacted(long keys, long nanos) {
         metrics.mvcc.compactedKeys.add(keys);
+        metrics.mvcc.lastCompaction.set((double) Instant.now().getEpochSecond());
         metrics.mvcc.compactionTotal.observeNanos(nanos);
+    }
+
+    @Override
+    public void walWritten(long nanos) {
+        metrics.disk.walWrite.observeNanos(nanos);
+    }
+
+    @Override
+    public void defragmenting(boolean underWay) {
+        metrics.disk.defragInFlight.set(underWay ? 1 : 0);
+    }
+
+    @Override
+    public void requestApplied(String operation, boolean success, long nanos) {
+        metrics.requests.applied(operation, success, nanos);
+    }
+
+    @Override
+    public void requestCompleted(String operation, boolean success, long nanos) {
+        metrics.requests.completed(operation, success, nanos);
+    }
+
+    @Override
+    public void rangeRead(boolean success, long nanos) {
+        metrics.requests.rangeRead(success, nanos);
+    }
+
+    @Override
+    public void leaseGranted(long ttlSeconds) {
+        metrics.requests.leasesGranted.increment();
+        metrics.requests.leaseTtl.observeNanos(TimeUnit.SECONDS.toNanos(ttlSeconds));
+    }
+
+    @Override
+    public void leaseRenewed() {
+        metrics.requests.leasesRenewed.increment();
+    }
+
+    @Override
+    public void leaseRevoked() {
+        metrics.requests.leasesRevoked.increment();
     }
 
     @Override

@@ -1,10 +1,11 @@
 package dev.cetera.embed;
 
+import dev.cetera.metrics.ClusterMetrics;
 import dev.cetera.metrics.PeerMetrics;
 import dev.cetera.peer.rafthttp.TransportMetrics;
 
 /// Exports peer traffic as Prometheus metrics. Thread-safe.
-record PrometheusTransportMetrics(PeerMetrics metrics) implements TransportMetrics {
+record PrometheusTransportMetrics(PeerMetrics metrics, ClusterMetrics cluster) implements TransportMetrics {
     @Override
     public void sent(long to, long bytes) {
         metrics.sent(to, bytes);
@@ -56,5 +57,10 @@ record PrometheusTransportMetrics(PeerMetrics metrics) implements TransportMetri
         } else {
             metrics.snapshotReceiveFailed(from);
         }
+    }
+
+    @Override
+    public void disconnected(long peer) {
+        cluster.disconnected(peer);
     }
 }

@@ -15,6 +15,9 @@ public final class Metrics {
     public final PeerMetrics peers = new PeerMetrics(registry);
     public final LearnerMetrics learners = new LearnerMetrics(registry);
     public final MemoryMetrics memory = new MemoryMetrics(registry);
+    public final ProbeMetrics probes = new ProbeMetrics(registry);
+    public final RequestMetrics requests = new RequestMetrics(registry);
+    public final ClusterMetrics cluster = new ClusterMetrics(registry);
     public final GrpcMetrics grpc;
 
     /// How the RPCs are measured.
@@ -123,6 +126,9 @@ public final class Metrics {
     /// The log, the backend file and the snapshot files.
     public static final class Disk {
         public final Histogram walSync;
+        public final Histogram walWrite;
+        public final Histogram snapshotSync;
+        public final Gauge defragInFlight;
         public final Gauge walWriteBytes;
         public final Histogram backendCommit;
         public final Histogram backendDefrag;
@@ -137,6 +143,15 @@ public final class Metrics {
                     "etcd_disk_wal_fsync_duration_seconds",
                     "Durations of syncing the log.",
                     Histogram.seconds(0.001, 14));
+            walWrite = registry.histogram(
+                    "etcd_disk_wal_write_duration_seconds",
+                    "Durations of writing to the log.",
+                    Histogram.seconds(0.001, 14));
+            snapshotSync = registry.histogram(
+                    "etcd_snap_fsync_duration_seconds",
+                    "Durations of writing and syncing a snapshot file.",
+                    Histogram.seconds(0.001, 14));
+            defragInFlight = registry.gauge("etcd_disk_defrag_inflight", "1 during a defragmentation.");
             walWriteBytes = registry.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.");
             backendCommit = registry.histogram(
                     "etcd_disk_backend_commit_duration_seconds",
@@ -175,6 +190,8 @@ public final class Metrics {
         public final Gauge backendBytesInUse;
         public final Histogram hash;
         public final Histogram hashRevision;
+        public final Gauge openReadTransactions;
+        public final Gauge lastCompaction;
         public final Gauge currentRevision;
         public final Gauge compactRevision;
         public final Gauge keys;
@@ -216,6 +233,14 @@ public final class Metrics {
             deletes = counting(registry, "delete_total", "Deletions.");
             ranges = counting(registry, "range_total", "Ranges.");
             txns = counting(registry, "txn_total", "Transactions.");
+            registry.counter("etcd_mvcc_put_total", "Puts.", puts::value);
+            registry.counter("etcd_mvcc_delete_total", "Deletions.", deletes::value);
+            registry.counter("etcd_mvcc_range_total", "Ranges.", ranges::value);
+            registry.counter("etcd_mvcc_txn_total", "Transactions.", txns::value);
+            openReadTransactions =
+                    registry.gauge("etcd_mvcc_db_open_read_transactions", "Open read transactions of the backend.");
+            lastCompaction = debugging(
+                    registry, "db_compaction_last", "Unix time at which the last compaction ended; 0 if none has.");
             events = registry.followingCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
             compactedKeys = counting(registry, "db_compaction_keys_total", "Key-values removed by compactions.");
             compactionPause = registry.histogram(

@@ -25,6 +25,13 @@ public final class Registry {
 
     private record Totals(DoubleSupplier sum, DoubleSupplier count) {}
 
+    /// One value of a gauge whose label values change.
+    ///
+    /// @param labels alternating names and values
+    record Sample(double value, List<String> labels) {}
+
+    private record Samples(Supplier<List<Sample>> source) {}
+
     private record Family(Type type, String help, List<Child> children) {}
 
     private final Map<String, Family> families = new TreeMap<>();
@@ -65,6 +72,11 @@ public final class Registry {
         var _ = add(Type.GAUGE, name, help, new Info(label, value));
     }
 
+    /// A gauge whose samples are collected at each scrape.
+    void collected(String name, String help, Supplier<List<Sample>> source) {
+        var _ = add(Type.GAUGE, name, help, new Samples(source));
+    }
+
     Histogram histogram(String name, String help, Histogram histogram, String... labels) {
         return add(Type.HISTOGRAM, name, help, histogram, labels);
     }
@@ -74,12 +86,19 @@ public final class Registry {
         if (family.type != type) {
             throw new IllegalArgumentException(name + " is a " + family.type);
         }
-        var text = new StringBuilder();
-        for (int i = 0; i < labels.length; i += 2) {
-            text.append(labels[i]).append("=\"").append(escape(labels[i + 1])).append("\",");
-        }
-        family.children.add(new Child(text.toString(), metric));
+        family.children.add(new Child(labelText(List.of(labels)), metric));
         return metric;
+    }
+
+    private static String labelText(List<String> labels) {
+        var text = new StringBuilder();
+        for (int i = 0; i < labels.size(); i += 2) {
+            text.append(labels.get(i))
+                    .append("=\"")
+                    .append(escape(labels.get(i + 1)))
+                    .append("\",");
+        }
+        return text.toString();
     }
 
     private static String escape(String value) {
@@ -110,6 +129,14 @@ public final class Registry {
     private static void write(StringBuilder out, String name, Child child) {
         if (child.metric instanceof Histogram histogram) {
             histogram.write(out, name, child.labels);
+            return;
+        }
+        if (child.metric instanceof Samples samples) {
+            for (var sample : samples.source.get()) {
+                var gauge = new Gauge();
+                gauge.set(sample.value());
+                write(out, name, new Child(labelText(sample.labels()), gauge));
+            }
             return;
         }
         if (child.metric instanceof Info info) {

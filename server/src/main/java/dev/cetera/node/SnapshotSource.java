@@ -14,6 +14,11 @@ public interface SnapshotSource extends Closeable {
     /// space.
     int read(ByteBuffer into) throws IOException;
 
+    /// Returns the storage version that the image holds; empty if it has none.
+    default String storageVersion() throws IOException {
+        return "";
+    }
+
     /// Releases the image. Idempotent.
     @Override
     void close() throws IOException;

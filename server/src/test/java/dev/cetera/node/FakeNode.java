@@ -60,6 +60,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -71,6 +72,9 @@ import org.jspecify.annotations.Nullable;
 public final class FakeNode implements Node, AutoCloseable {
     public volatile Version release = Releases.DEFAULT;
     public volatile boolean downgrading;
+
+    /// Defragmentations end when this completes.
+    public volatile CompletableFuture<String> defragmentation = CompletableFuture.completedFuture("");
 
     private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
@@ -510,7 +514,7 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void defragment(Callback<DefragmentResponse> callback) {
-        answer(callback, DefragmentResponse.getDefaultInstance());
+        var _ = defragmentation.thenRun(() -> answer(callback, DefragmentResponse.getDefaultInstance()));
     }
 
     @Override

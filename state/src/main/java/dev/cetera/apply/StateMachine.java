@@ -27,6 +27,7 @@ import dev.cetera.auth.CredentialProviders;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.entry.EntryPayload;
+import dev.cetera.entry.Operations;
 import dev.cetera.lease.GrantResult;
 import dev.cetera.lease.LeaseRow;
 import dev.cetera.lease.Lessor;
@@ -92,6 +93,7 @@ public final class StateMachine {
     private long contained;
 
     private long growths;
+    private @Nullable String lastOperation;
 
     private StateMachine(
             Backend backend,
@@ -364,6 +366,7 @@ public final class StateMachine {
     ///                               version does not implement: a member that goes on would drift away from
     ///                               the others
     public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
+        lastOperation = null;
         var applied = switch (entry.type()) {
             case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
             case CONF_CHANGE -> membershipApplier.change(entry);
@@ -372,6 +375,11 @@ public final class StateMachine {
         membershipApplier.end(entry);
         backend.consistentIndex(Math.max(entry.index(), contained));
         return applied;
+    }
+
+    /// The [operation][Operations] of the last applied entry; null if it was empty, a replay or about membership or v2.
+    public @Nullable String lastOperation() {
+        return lastOperation;
     }
 
     private ApplyResult applyNormal(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
@@ -406,6 +414,7 @@ public final class StateMachine {
 
     private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
+        lastOperation = Operations.name(request);
         if (request.hasLeaseCheckpoint()) {
             // Neither alarms nor permissions apply to it.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);

@@ -286,6 +286,11 @@ public final class Authorization {
         return authSnapshot.isRoot(who);
     }
 
+    /// Requires a token or a certificate; the user that it names need not exist.
+    public @Nullable Refusal authenticated() {
+        return authSnapshot.enabled() && who.user().isEmpty() ? Refusal.USER_EMPTY : null;
+    }
+
     /// What any user may do, but not nobody.
     public @Nullable Refusal somebody() {
         return authSnapshot.isSomebody(who);

@@ -475,4 +475,9 @@ public final class Backend implements Closeable {
             writing.unlock();
         }
     }
+
+    /// For monitoring; any thread.
+    public int openReadTransactions() {
+        return bolt.openReadTransactions();
+    }
 }

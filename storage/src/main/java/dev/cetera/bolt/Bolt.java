@@ -152,6 +152,16 @@ public final class Bolt implements Closeable {
         }
     }
 
+    /// The number of open read transactions; approximate while a commit is in progress.
+    public int openReadTransactions() {
+        int users = newest.users();
+        for (var version : older) {
+            users += version.users();
+        }
+        // The newest version has one user of its own, and the writer uses the version that it began with.
+        return Math.max(0, users - 1 - (writersPlace.availablePermits() == 0 ? 1 : 0));
+    }
+
     /// Whether a change may still begin: false after a commit that left the file's state unknown. One that
     /// failed before that, as for lack of space, changes nothing.
     public boolean isWritable() {

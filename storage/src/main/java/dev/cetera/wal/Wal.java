@@ -206,6 +206,20 @@ public final class Wal implements Closeable {
         }
     }
 
+    /// Writes the buffered records without syncing them, so that the write can be timed apart from [#sync].
+    public void flush() throws IOException {
+        requireUsable();
+        try {
+            flushIfOver(0);
+        } catch (IOException e) {
+            failure = e;
+            throw named(e);
+        } catch (RuntimeException e) {
+            failure = e;
+            throw e;
+        }
+    }
+
     /// Records that the snapshot of this mark is on disk. Durable on return.
     public void saveSnapshot(SnapshotMark mark) throws IOException {
         requireUsable();

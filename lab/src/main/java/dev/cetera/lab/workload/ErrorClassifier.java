@@ -64,6 +64,7 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.INVALID_TOKEN, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.PERMISSION_DENIED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.OLD_AUTH_REVISION, Reason.EITHER);
+        NOTHING_DONE.put(Refusal.AUTH_STORE_REVISION_OLD, Reason.EITHER);
         NOTHING_DONE.put(Refusal.AUTH_NOT_ENABLED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.AUTH_FAILED, Reason.EITHER);
         // What maintenance says for the like before it does anything.

@@ -46,9 +46,11 @@ final class RootToken implements ClientInterceptor {
         wanted |= isForAToken(text) || isDenial(text);
     }
 
-    /// Root is denied nothing. A watch is told so whatever is wrong, in a text with more before it.
+    /// Root is denied nothing. A watch gets the error as Go prints it, and at release 3.3 always that of a denial.
     static boolean isDenial(String text) {
-        return text.endsWith(Refusal.PERMISSION_DENIED.text()) || text.equals(Refusal.RAW_PERMISSION_DENIED.text());
+        return text.startsWith("rpc error: ")
+                || text.endsWith(Refusal.PERMISSION_DENIED.text())
+                || text.equals(Refusal.RAW_PERMISSION_DENIED.text());
     }
 
     /// Whether somebody with another token might be told something else.

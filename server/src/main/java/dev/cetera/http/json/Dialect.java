@@ -1,70 +1,75 @@
 package dev.cetera.http.json;
 
 import dev.cetera.golang.GoJson;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import io.grpc.Status;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// The differences between the JSON gateways of two etcd releases.
+/// The differences between the JSON gateways of etcd's releases.
 enum Dialect {
-    /// `/v3beta` and `/v3alpha`
-    V3_3 {
-        @Override
-        int httpStatus(Status.Code code) {
-            return switch (code) {
-                case DEADLINE_EXCEEDED -> 408;
-                case RESOURCE_EXHAUSTED -> 403;
-                case FAILED_PRECONDITION -> 412;
-                default -> usual(code);
-            };
+    /// `/v3beta` and `/v3alpha` at release 3.3.
+    V3_3,
+    /// `/v3` at release 3.3, as in Debian's build of etcd 3.4.
+    V3_4,
+    /// All paths at releases 3.4 and 3.5.
+    V3_5,
+    /// All paths from release 3.6, which uses grpc-gateway v2.
+    V3_6;
+
+    /// The dialect of all paths at a release; null if it depends on the path.
+    static @Nullable Dialect of(Version release) {
+        if (Feature.GATEWAY_V2_RUNTIME.in(release)) {
+            return V3_6;
         }
+        return Feature.GATEWAY_V3.in(release) ? V3_5 : null;
+    }
 
-        @Override
-        String error(Status status) {
-            return "{" + member("error", text(status), ",") + code(status) + "}";
+    int httpStatus(Status.Code code) {
+        return switch (code) {
+            case CANCELLED -> this == V3_6 ? 499 : 408;
+            case DEADLINE_EXCEEDED -> this == V3_3 ? 408 : 504;
+            case RESOURCE_EXHAUSTED -> this == V3_3 ? 403 : 429;
+            case FAILED_PRECONDITION -> this == V3_3 ? 412 : 400;
+            default -> usual(code);
+        };
+    }
+
+    /// The body of an error response.
+    String error(Status status) {
+        var error = member("error", text(status));
+        var message = member("message", text(status));
+        var code = "\"code\":" + status.getCode().value();
+        var members = switch (this) {
+            case V3_3 -> Stream.of(error, code);
+            case V3_4 -> Stream.of(error, message, code);
+            case V3_5 -> Stream.of(error, code, message);
+            case V3_6 -> Stream.of(code, message);
+        };
+        return members.filter(member -> !member.isEmpty()).collect(Collectors.joining(",", "{", "}"));
+    }
+
+    /// The last message of a stream that fails.
+    String streamError(Status status) {
+        if (this == V3_6) {
+            return "{\"error\":" + error(status) + "}\n";
         }
-
-        @Override
-        String streamText(Status status) {
-            return "rpc error: code = " + goName(status.getCode()) + " desc = " + text(status);
-        }
-    },
-
-    /// `/v3`, as of 3.4
-    V3_4 {
-        @Override
-        int httpStatus(Status.Code code) {
-            return switch (code) {
-                case DEADLINE_EXCEEDED -> 504;
-                case RESOURCE_EXHAUSTED -> 429;
-                case FAILED_PRECONDITION -> 400;
-                default -> usual(code);
-            };
-        }
-
-        @Override
-        String error(Status status) {
-            var text = text(status);
-            return "{" + member("error", text, ",") + member("message", text, ",") + code(status) + "}";
-        }
-
-        @Override
-        String streamText(Status status) {
-            return text(status);
-        }
-    };
-
-    abstract int httpStatus(Status.Code code);
-
-    /// The body of a refusal.
-    abstract String error(Status status);
-
-    /// How a stream's end is told within the stream.
-    abstract String streamText(Status status);
+        int http = httpStatus(status.getCode());
+        var text = this == V3_3
+                ? "rpc error: code = " + goName(status.getCode()) + " desc = " + text(status)
+                : text(status);
+        return "{\"error\":{\"grpc_code\":" + status.getCode().value() + ",\"http_code\":" + http + ",\"message\":"
+                + GoJson.quote(text) + ",\"http_status\":"
+                + GoJson.quote(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}";
+    }
 
     private static int usual(Status.Code code) {
         return switch (code) {
             case OK -> 200;
-            case CANCELLED -> 408;
             case INVALID_ARGUMENT, OUT_OF_RANGE -> 400;
             case UNAUTHENTICATED -> 401;
             case PERMISSION_DENIED -> 403;
@@ -81,12 +86,8 @@ enum Dialect {
         return text == null ? "" : text;
     }
 
-    private static String member(String name, String value, String end) {
-        return value.isEmpty() ? "" : "\"" + name + "\":" + GoJson.quote(value) + end;
-    }
-
-    private static String code(Status status) {
-        return "\"code\":" + status.getCode().value();
+    private static String member(String name, String value) {
+        return value.isEmpty() ? "" : "\"" + name + "\":" + GoJson.quote(value);
     }
 
     /// `DeadlineExceeded` of `DEADLINE_EXCEEDED`

@@ -3,8 +3,11 @@ package dev.cetera.http.json;
 import dev.cetera.apply.ResponseMemoryBudget;
 import dev.cetera.memory.ClientMemory;
 import dev.cetera.rpc.InProcessChannel;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
+import java.util.function.Supplier;
 
 /// The JSON gateway, which serves the gRPC methods as JSON over HTTP. Thread-safe.
 public final class Gateway {
@@ -17,6 +20,7 @@ public final class Gateway {
     private static final double HEAP_SHARE = 0.125;
 
     private final CallContext callContext;
+    private final Supplier<Version> release;
 
     /// The dependencies and limits that all gateway calls share. Thread-safe.
     ///
@@ -57,11 +61,22 @@ public final class Gateway {
             ResponseMemoryBudget answers) {
         int maxText = (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_MORE);
         callContext = new CallContext(calls.channel(), maxText, patienceMillis, memory, answers);
+        release = () -> Releases.DEFAULT;
+    }
+
+    private Gateway(CallContext callContext, Supplier<Version> release) {
+        this.callContext = callContext;
+        this.release = release;
+    }
+
+    /// Returns this gateway with the errors and the parsing of the presented release, instead of those of 3.3.
+    public Gateway presenting(Supplier<Version> presented) {
+        return new Gateway(callContext, presented);
     }
 
     /// For one connection, to stand between HTTP's codec and the pages. It takes one request at a time, and
     /// passes on what is not the gateway's.
     public ChannelHandler newHandler() {
-        return new GatewayHandler(callContext);
+        return new GatewayHandler(callContext, release);
     }
 }

@@ -1,5 +1,7 @@
 package dev.cetera.http.json;
 
+import dev.cetera.version.Version;
+import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpContent;
@@ -10,6 +12,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the gateway's paths on one connection and passes all other requests down the pipeline. Confined to the event
@@ -21,6 +24,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private static final long HANG_UP_MILLIS = 500;
 
     private final Gateway.CallContext callContext;
+    private final Supplier<Version> release;
     private @Nullable GatewayCall<?> gatewayCall;
     private @Nullable HttpResponseSink answer;
     private boolean passing;
@@ -28,7 +32,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     /// Of the request's body, since nobody wants more of it.
     private long passedOver;
 
-    GatewayHandler(Gateway.CallContext callContext) {
+    GatewayHandler(Gateway.CallContext callContext, Supplier<Version> release) {
+        this.release = release;
         this.callContext = callContext;
     }
 
@@ -60,15 +65,16 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         passedOver = 0;
         var its = new HttpResponseSink(ctx, request);
         answer = its;
-        var route = Routes.at(path);
+        var dialect = Dialect.of(release.get());
+        var route = dialect == null ? Routes.at(path) : Routes.at(path, dialect);
         if (moved != null) {
             moved(its, moved, request.method().name().equals("GET"));
         } else if (route == null) {
-            its.text(404, "Not Found");
+            noRoute(its, dialect, 404, Status.NOT_FOUND, "Not Found");
         } else if (WebSocketHandler.isAskedFor(request)) {
             socket(ctx, request, route, its);
         } else if (!request.method().name().equals("POST")) {
-            its.text(405, "Method Not Allowed");
+            noRoute(its, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
         } else {
             var begun = new GatewayCall<>(ctx, callContext, route, its);
             gatewayCall = begun;
@@ -78,6 +84,19 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             }
         }
         return true;
+    }
+
+    /// Before 3.6 a routing error is plain text with an HTTP status; from then on it is a gRPC status in JSON.
+    private static void noRoute(
+            HttpResponseSink sink, @Nullable Dialect dialect, int http, Status status, String text) {
+        if (dialect == Dialect.V3_6) {
+            sink.all(
+                    dialect.httpStatus(status.getCode()),
+                    Map.of("Content-Type", "application/json"),
+                    dialect.error(status.withDescription(text)));
+        } else {
+            sink.text(http, text);
+        }
     }
 
     private void socket(ChannelHandlerContext ctx, HttpRequest request, Route<?> route, HttpResponseSink answer) {

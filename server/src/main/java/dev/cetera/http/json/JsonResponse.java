@@ -1,11 +1,9 @@
 package dev.cetera.http.json;
 
-import dev.cetera.golang.GoJson;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -278,9 +276,7 @@ final class JsonResponse {
         if (!responseSink.isBegun()) {
             responseSink.begin(http, headers());
         }
-        text("{\"error\":{\"grpc_code\":" + status.getCode().value() + ",\"http_code\":" + http + ",\"message\":"
-                + GoJson.quote(route.dialect().streamText(status)) + ",\"http_status\":"
-                + GoJson.quote(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}");
+        text(route.dialect().streamError(status));
         responseSink.end(Map.of());
     }
 

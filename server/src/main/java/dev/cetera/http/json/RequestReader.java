@@ -107,8 +107,11 @@ final class RequestReader {
             if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
                 throw unfit(Kind.NULL, goName(field.getMessageType()));
             }
+            boolean isName = field.getJavaType() == JavaType.ENUM && in.kind() == Kind.STRING;
             var value = value(in, to, field, depth);
-            to.addRepeatedField(field, value == null ? zero(field) : value);
+            if (value != null || !isName) { // an unknown enum name is skipped
+                to.addRepeatedField(field, value == null ? zero(field) : value);
+            }
         }
     }
 
@@ -168,12 +171,12 @@ final class RequestReader {
         return null;
     }
 
-    private static @Nullable ByteString bytes(JsonCursor in) throws MalformedRequestException {
+    private @Nullable ByteString bytes(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
             var text = in.string();
             try {
-                return ByteString.copyFrom(GoBase64.decode(text));
+                return ByteString.copyFrom(GoBase64.decode(dialect == Dialect.V3_6 ? standardBase64(text) : text));
             } catch (IllegalArgumentException invalid) {
                 throw new MalformedRequestException(String.valueOf(invalid.getMessage()));
             }
@@ -272,14 +275,24 @@ final class RequestReader {
         return text;
     }
 
-    private static @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type)
+    /// Converts the URL alphabet and adds missing padding.
+    private static String standardBase64(String text) {
+        return text.replace('-', '+').replace('_', '/') + (text.contains("=") ? "" : "=".repeat(-text.length() & 3));
+    }
+
+    /// Null for JSON's null, and from 3.6 for an unknown name.
+    private @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type)
             throws MalformedRequestException {
         var name = goName(type);
         if (in.kind() == Kind.STRING) {
             var wanted = in.raw();
             var value = type.findValueByName(wanted);
-            if (value == null) {
-                throw new MalformedRequestException("unknown value " + GoStrconv.quote(wanted) + " for enum " + name);
+            if (value == null && dialect != Dialect.V3_6) {
+                throw new MalformedRequestException(
+                        dialect == Dialect.V3_5
+                                ? "unknown value " + GoStrconv.quote('"' + wanted + '"') + " for enum "
+                                        + type.getFullName()
+                                : "unknown value " + GoStrconv.quote(wanted) + " for enum " + name);
             }
             return value;
         }

@@ -31,6 +31,10 @@ record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, D
         return new Route<>(method, request, answer.getDescriptorForType(), dialect);
     }
 
+    Route<Q> in(Dialect other) {
+        return new Route<>(method, request, answer, other);
+    }
+
     boolean takesMany() {
         return !method.getType().clientSendsOneMessage();
     }

@@ -38,6 +38,12 @@ final class Routes {
         return ALL.get(path.startsWith(ALPHA) ? BETA + path.substring(ALPHA.length()) : path);
     }
 
+    /// As above, at a release that serves the older prefixes as `/v3`.
+    static @Nullable Route<?> at(String path, Dialect dialect) {
+        var route = ALL.get(V3 + path.substring(path.indexOf('/', 1) + 1));
+        return route == null ? null : route.in(dialect);
+    }
+
     static Map<String, Route<?>> all() {
         return ALL;
     }
@@ -93,6 +99,8 @@ final class Routes {
             both("maintenance/status", MaintenanceGrpc.getStatusMethod());
             both("maintenance/defragment", MaintenanceGrpc.getDefragmentMethod());
             both("maintenance/hash", MaintenanceGrpc.getHashMethod());
+            later("maintenance/hashkv", MaintenanceGrpc.getHashKVMethod());
+            later("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod());
             both("maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod());
             both("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod());
         }
@@ -100,6 +108,7 @@ final class Routes {
         private void auth() {
             both("auth/enable", AuthGrpc.getAuthEnableMethod());
             both("auth/disable", AuthGrpc.getAuthDisableMethod());
+            later("auth/status", AuthGrpc.getAuthStatusMethod());
             both("auth/authenticate", AuthGrpc.getAuthenticateMethod());
             both("auth/user/add", AuthGrpc.getUserAddMethod());
             both("auth/user/get", AuthGrpc.getUserGetMethod());

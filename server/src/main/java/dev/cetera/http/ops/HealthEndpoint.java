@@ -1,6 +1,8 @@
 package dev.cetera.http.ops;
 
 import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.golang.GoJson;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
@@ -8,14 +10,16 @@ import dev.cetera.logs.Log;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.version.Feature;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /// Serves `/health`. The member is healthy if no alarm is active, there is a leader, and a linearizable read succeeds
-/// within a second. As in etcd 3.5 and later, alarms named in `exclude` are ignored, and `serializable=true` checks
-/// alarms only, because killing members that lack a quorum keeps the quorum from recovering. Thread-safe.
+/// within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later, alarms named in `exclude`
+/// are ignored, and `serializable=true` checks alarms only, because killing members that lack a quorum keeps the quorum
+/// from recovering. Thread-safe.
 final class HealthEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final long DEADLINE_MILLIS = 1000;
@@ -42,16 +46,18 @@ final class HealthEndpoint implements HttpRouter.Handler {
             var alarm = alarms.getFirst();
             LOG.warning("/health error due to an alarm memberID:" + Long.toUnsignedString(alarm.getMemberID())
                     + " alarm:" + alarm.getAlarm() + " ");
-            reply.accept(unhealthy());
+            reply.accept(unhealthy(reason(alarm.getAlarm())));
         } else if (request.parameters("serializable").contains("true")) {
             reply.accept(healthy());
         } else if (!node.hasLeader()) {
             LOG.warning("/health error; no leader (status code 503)");
-            reply.accept(unhealthy());
+            reply.accept(unhealthy("RAFT NO LEADER"));
         } else {
             var check = new Check(reply);
-            CompletableFuture.delayedExecutor(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
-                    .execute(check::timedOut);
+            if (!Feature.HEALTH_REASON.in(node.release())) {
+                CompletableFuture.delayedExecutor(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+                        .execute(check::timedOut);
+            }
             node.linearize(check);
         }
     }
@@ -59,12 +65,21 @@ final class HealthEndpoint implements HttpRouter.Handler {
     private Response healthy() {
         metrics.server.healthSuccess.increment();
         LOG.info("/health OK (status code 200)");
-        return Response.text(200, "{\"health\":\"true\"}");
+        return Response.text(200, body(true, ""));
     }
 
-    private Response unhealthy() {
+    private static String reason(AlarmType alarm) {
+        return "ALARM " + (alarm == AlarmType.NOSPACE || alarm == AlarmType.CORRUPT ? alarm.name() : "UNKNOWN");
+    }
+
+    private String body(boolean healthy, String reason) {
+        return "{\"health\":\"" + healthy + "\""
+                + (Feature.HEALTH_REASON.in(node.release()) ? ",\"reason\":" + GoJson.quote(reason) : "") + "}";
+    }
+
+    private Response unhealthy(String reason) {
         metrics.server.healthFailures.increment();
-        return Response.error(503, "{\"health\":\"false\"}");
+        return Response.error(503, body(false, reason));
     }
 
     /// The read and the clock race; the first one replies.
@@ -87,7 +102,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
         public void refused(Refusal why) {
             if (replied.compareAndSet(false, true)) {
                 LOG.warning("/health error; QGET failed " + why.text() + " (status code 503)");
-                reply.accept(unhealthy());
+                reply.accept(unhealthy("RANGE ERROR:" + why.text()));
             }
         }
 

@@ -17,11 +17,8 @@ public final class OpsRoutes {
 
     /// The routes of `--listen-metrics-urls`.
     public static HttpRouter metrics(Node node, Metrics metrics) {
-        return new HttpRouter(Map.of(
-                "/health", new HealthEndpoint(node, metrics),
-                "/livez", ProbeEndpoint.alive(node),
-                "/readyz", ProbeEndpoint.ready(node),
-                "/metrics", prometheus(metrics)));
+        return new HttpRouter(ProbeEndpoint.routes(node, metrics))
+                .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics)));
     }
 
     /// The routes of the client port, which include those of [#metrics].

@@ -6,11 +6,15 @@ import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
+import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.version.Feature;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +27,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         DATA_CORRUPTION,
         /// Passed by whoever answers: such a read waits for nothing.
         SERIALIZABLE_READ,
-        LINEARIZABLE_READ;
+        LINEARIZABLE_READ,
+        NON_LEARNER;
 
         @Override
         public String toString() {
@@ -32,20 +37,34 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     }
 
     private final Node node;
+    private final Metrics metrics;
+    private final String type;
     private final List<Check> checks;
 
-    private ProbeEndpoint(Node node, List<Check> checks) {
+    /// Whether this is the path of one check, which runs regardless of `exclude` and of the release.
+    private final boolean single;
+
+    private ProbeEndpoint(Node node, Metrics metrics, String type, List<Check> checks, boolean single) {
         this.node = node;
+        this.metrics = metrics;
+        this.type = type;
         this.checks = checks;
+        this.single = single;
     }
 
-    /// Says nothing of other members: to start this one again does not bring them back.
-    static ProbeEndpoint alive(Node node) {
-        return new ProbeEndpoint(node, List.of(Check.SERIALIZABLE_READ));
-    }
-
-    static ProbeEndpoint ready(Node node) {
-        return new ProbeEndpoint(node, List.of(Check.values()));
+    /// Both probes and a path for each of their checks. `/livez` does not depend on other members, because restarting
+    /// this one does not bring them back.
+    static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics) {
+        var routes = new HashMap<String, HttpRouter.Handler>();
+        Map.of("livez", List.of(Check.SERIALIZABLE_READ), "readyz", List.of(Check.values()))
+                .forEach((type, checks) -> {
+                    routes.put("/" + type, new ProbeEndpoint(node, metrics, type, checks, false));
+                    for (var check : checks) {
+                        routes.put(
+                                "/" + type + "/" + check, new ProbeEndpoint(node, metrics, type, List.of(check), true));
+                    }
+                });
+        return routes;
     }
 
     @Override
@@ -56,7 +75,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         }
         var excluded = request.parameters("exclude");
         var asked = checks.stream()
-                .filter(check -> !excluded.contains(check.toString()))
+                .filter(check -> single || !excluded.contains(check.toString()))
+                .filter(check -> single || check != Check.NON_LEARNER || Feature.NON_LEARNER_CHECK.in(node.release()))
                 .toList();
         if (!asked.contains(Check.LINEARIZABLE_READ)) {
             reply.accept(reply(request, asked, null));
@@ -82,6 +102,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         for (var check : asked) {
             var wrong = wrong(check, unread);
             passed &= wrong == null;
+            metrics.probes.checked(type, check.toString(), wrong == null);
             found.add(wrong == null ? "[+]" + check + " ok" : "[-]" + check + " failed: " + wrong);
         }
         if (!passed) {
@@ -100,6 +121,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : null;
             case SERIALIZABLE_READ -> null;
             case LINEARIZABLE_READ -> unread == null ? null : unread.text();
+            case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;
         };
     }
 

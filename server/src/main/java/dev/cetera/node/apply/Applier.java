@@ -77,6 +77,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Applying took long.
         void slow();
 
+        /// A v3 request was applied.
+        void requestApplied(String operation, @Nullable Outcome<? extends Message> outcome, long nanos);
+
         /// The index has left out what a compaction forgets.
         void indexCompacted(long revision, long nanos);
 
@@ -236,6 +239,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
             long took = time.nanos() - began;
+            var operation = machine.lastOperation();
+            if (operation != null) {
+                effects.requestApplied(operation, SlowRequestLogger.outcome(applied), took);
+            }
             if (slowRequests.isSlow(took)) {
                 effects.slow();
                 slowRequests.tellOfSlowApply(took, entry, applied);

@@ -50,7 +50,7 @@ public final class SlowRequestLogger {
         }
     }
 
-    private static @Nullable Outcome<? extends Message> outcome(ApplyResult applied) {
+    static @Nullable Outcome<? extends Message> outcome(ApplyResult applied) {
         return switch (applied) {
             case ApplyResult.Request request -> request.outcome();
             case ApplyResult.Account account -> account.outcome();

@@ -1,10 +1,14 @@
 package dev.cetera.node.engine;
 
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.LeaseRevokeResponse;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.MembershipRefusal;
 import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
+import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.RemovalHandler;
@@ -121,6 +125,16 @@ final class ApplyEffects implements Applier.Effects {
     @Override
     public void compact(Compaction physicalHalf, Runnable whenDone) {
         loops.bolt(new Committer.Task.Compact(physicalHalf, whenDone));
+    }
+
+    @Override
+    public void requestApplied(String operation, @Nullable Outcome<? extends Message> outcome, long nanos) {
+        nodeMetrics.requestApplied(operation, !(outcome instanceof Outcome.Refused), nanos);
+        if (outcome instanceof Outcome.Done<? extends Message>(LeaseGrantResponse granted)) {
+            nodeMetrics.leaseGranted(granted.getTTL());
+        } else if (outcome instanceof Outcome.Done<? extends Message>(LeaseRevokeResponse _)) {
+            nodeMetrics.leaseRevoked();
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.cetera.lease.RenewResult;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeMetrics;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ public final class LeaseRenewer {
     private final Lessor lessor;
     private final LeaseCheckpointer checkpointer;
     private final TimeSource time;
+    private final NodeMetrics nodeMetrics;
     private final long timeoutNanos;
     private final Consumer<Callback<Long>> linearize;
     private final Set<LeadershipCheck> proofs = ConcurrentHashMap.newKeySet();
@@ -32,7 +34,9 @@ public final class LeaseRenewer {
             LeaseCheckpointer checkpointer,
             TimeSource time,
             MemberConfig config,
-            Consumer<Callback<Long>> linearize) {
+            Consumer<Callback<Long>> linearize,
+            NodeMetrics nodeMetrics) {
+        this.nodeMetrics = nodeMetrics;
         this.lessor = lessor;
         this.checkpointer = checkpointer;
         this.time = time;
@@ -101,7 +105,10 @@ public final class LeaseRenewer {
         long now = time.nanos();
         long term = checkpointer.term();
         switch (lessor.renew(lease, now, deadlineNanos)) {
-            case RenewResult.Renewed(long ttlSeconds) -> checkpointer.clear(lease, term, ttlSeconds, callback);
+            case RenewResult.Renewed(long ttlSeconds) -> {
+                nodeMetrics.leaseRenewed();
+                checkpointer.clear(lease, term, ttlSeconds, callback);
+            }
             case RenewResult.NotFound() -> callback.done(0L);
             case RenewResult.NotPrimary() -> callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
             case RenewResult.Expired() -> {

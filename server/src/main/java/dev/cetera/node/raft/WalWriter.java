@@ -104,6 +104,8 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         }
         if (sync) {
             long began = time.nanos();
+            wal.flush();
+            nodeMetrics.walWritten(time.nanos() - began);
             wal.sync();
             long took = time.nanos() - began;
             nodeMetrics.walSynced(took);

@@ -3,11 +3,16 @@ package dev.cetera.node.request;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.UserAddOptions;
+import dev.cetera.api.etcdserverpb.AuthRoleGetResponse;
+import dev.cetera.api.etcdserverpb.AuthStatusResponse;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.auth.AuthInfo;
 import dev.cetera.auth.AuthStore;
+import dev.cetera.auth.Authorization;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
@@ -30,6 +35,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 final class AuthRequests {
+    /// Read and write access to all keys.
+    private static final AuthRoleGetResponse ROOT_ROLE = AuthRoleGetResponse.newBuilder()
+            .addPerm(Permission.newBuilder()
+                    .setPermType(Permission.Type.READWRITE)
+                    .setRangeEnd(ByteString.copyFrom(new byte[1])))
+            .build();
+
     private final Engine engine;
     private final RaftRequests requests;
     private final BlockingExecutor work;
@@ -51,12 +63,29 @@ final class AuthRequests {
         var refusal = malformed(request);
         if (refusal != null) {
             callback.refused(refusal);
+        } else if (request.hasAuthStatus()) {
+            requests.afterLinearization(callback, () -> status(authorizer, type, callback));
         } else {
             requests.enter(
                     authorizer,
                     needs -> needs.request(request),
                     callback,
                     _ -> proposeAllowed(authorizer, request, type, callback));
+        }
+    }
+
+    /// A linearizable read and not an entry as in etcd, because members before 3.4.31 crash at that entry.
+    private <T extends Message> void status(Authorizer authorizer, Class<T> type, Callback<T> callback) {
+        var now = authorizer.rights();
+        var refusal =
+                Feature.PUBLIC_AUTH_STATUS.in(engine.release()) ? null : authorizer.refuses(now, Authorization::root);
+        if (refusal != null) {
+            callback.refused(refusal);
+        } else {
+            callback.done(type.cast(AuthStatusResponse.newBuilder()
+                    .setEnabled(now.enabled())
+                    .setAuthRevision(now.revision())
+                    .build()));
         }
     }
 
@@ -89,6 +118,10 @@ final class AuthRequests {
                     callback,
                     form -> requests.propose(
                             authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback));
+        } else if (request.getAuthRoleGet().getRole().equals(AuthInfo.ROOT)
+                && Feature.ROOT_ROLE_PERMISSION.in(engine.release())) {
+            requests.propose(
+                    authorizer, request, type, Callback.onTheWayTo(callback, _ -> callback.done(type.cast(ROOT_ROLE))));
         } else if (request.hasAuthRoleGrantPermission()
                 && AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())) {
             if (has(Feature.PERMISSION_RANGE_CHECK)) {

@@ -94,6 +94,7 @@ final class KeyRequests {
         var told = new Callback<RawRangeResponse>() {
             @Override
             public void done(RawRangeResponse found) {
+                nodeMetrics.requestCompleted("Range", true, time.nanos() - began);
                 callback.done(found);
                 nodeMetrics.ranged();
                 long slow = slowNanos(began);
@@ -104,6 +105,7 @@ final class KeyRequests {
 
             @Override
             public void refused(Refusal why) {
+                nodeMetrics.requestCompleted("Range", false, time.nanos() - began);
                 callback.refused(why);
                 long slow = slowNanos(began);
                 if (slow > 0) {
@@ -134,10 +136,14 @@ final class KeyRequests {
         if (refusal != null) {
             callback.refused(refusal);
         } else if (mayBeBig(request)) {
-            work.later(callback, () -> readNow(authorizer, authSnapshot, request, callback));
+            work.later(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         } else {
-            work.now(callback, () -> readNow(authorizer, authSnapshot, request, callback));
+            work.now(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         }
+    }
+
+    private Callback<RawRangeResponse> timedRead(Callback<RawRangeResponse> callback) {
+        return new TimedCallback<>(callback, time, nodeMetrics::rangeRead);
     }
 
     private static boolean mayBeBig(RangeRequest request) {
@@ -227,10 +233,14 @@ final class KeyRequests {
     void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         if (!readsOnly(request)) {
             change(authorizer, request, callback);
-        } else if (isSerializable(request)) {
-            read(authorizer, request, callback);
+            return;
+        }
+        var timed = new TimedCallback<>(
+                callback, time, (success, nanos) -> nodeMetrics.requestCompleted("ReadonlyTxn", success, nanos));
+        if (isSerializable(request)) {
+            read(authorizer, request, timed);
         } else {
-            requests.afterLinearization(callback, () -> read(authorizer, request, callback));
+            requests.afterLinearization(timed, () -> read(authorizer, request, timed));
         }
     }
 

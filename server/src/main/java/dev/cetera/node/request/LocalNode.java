@@ -53,6 +53,7 @@ import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -352,7 +353,11 @@ public final class LocalNode implements Node {
 
     @Override
     public void status(Callback<StatusResponse> callback) {
-        handlers.maintenance().status(callback);
+        if (Feature.STATUS_NEEDS_ROOT.in(release())) {
+            ifRoot(callback, () -> handlers.maintenance().status(callback));
+        } else {
+            ifMayInspect(callback, () -> handlers.maintenance().status(callback));
+        }
     }
 
     @Override
@@ -379,9 +384,11 @@ public final class LocalNode implements Node {
 
     @Override
     public void memberList(Callback<MemberListResponse> callback) {
-        callback.done(MemberListResponse.newBuilder()
-                .addAllMembers(MemberRequests.list(engine.membership()))
-                .build());
+        ifMayInspect(
+                callback,
+                () -> callback.done(MemberListResponse.newBuilder()
+                        .addAllMembers(MemberRequests.list(engine.membership()))
+                        .build()));
     }
 
     @Override
@@ -430,6 +437,15 @@ public final class LocalNode implements Node {
         engine.transferLeader(
                 request.getTargetID(),
                 Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
+    }
+
+    /// For Status and MemberList, which are open to anonymous callers at release 3.3.
+    private void ifMayInspect(Callback<?> callback, Runnable then) {
+        if (Feature.STATUS_NEEDS_USER.in(release())) {
+            authorizer.enter(Authorization::authenticated, callback, then);
+        } else {
+            then.run();
+        }
     }
 
     private void ifRoot(Callback<?> callback, Runnable then) {

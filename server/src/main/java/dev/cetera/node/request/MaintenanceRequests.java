@@ -97,7 +97,12 @@ final class MaintenanceRequests {
     void defragment(Callback<DefragmentResponse> callback) {
         write("defragment the storage backend", callback, () -> {
             long began = engine.time().nanos();
-            engine.machine().backend().defragment();
+            engine.meters().defragmenting(true);
+            try {
+                engine.machine().backend().defragment();
+            } finally {
+                engine.meters().defragmenting(false);
+            }
             engine.meters().defragmented(engine.time().nanos() - began);
             callback.done(DefragmentResponse.getDefaultInstance());
         });

@@ -5,6 +5,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.auth.AuthSnapshot;
 import dev.cetera.auth.Authorization;
+import dev.cetera.entry.Operations;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
@@ -31,7 +32,16 @@ final class RaftRequests {
     /// @param type of the response to it
     <T extends Message> void propose(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        propose(authorizer, request, type, MOST_TRIES, callback);
+        var operation = Operations.name(request);
+        propose(
+                authorizer,
+                request,
+                type,
+                MOST_TRIES,
+                new TimedCallback<>(
+                        callback,
+                        engine.time(),
+                        (success, nanos) -> engine.meters().requestCompleted(operation, success, nanos)));
     }
 
     private <T extends Message> void propose(

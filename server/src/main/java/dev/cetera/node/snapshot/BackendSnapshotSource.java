@@ -1,8 +1,12 @@
 package dev.cetera.node.snapshot;
 
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
 import dev.cetera.schema.Snapshot;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -26,6 +30,12 @@ public final class BackendSnapshotSource implements SnapshotSource {
     @Override
     public long size() {
         return file.size();
+    }
+
+    @Override
+    public String storageVersion() throws IOException {
+        var stored = file.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
+        return stored == null ? "" : new String(stored, StandardCharsets.UTF_8);
     }
 
     @Override

@@ -44,6 +44,27 @@ public interface NodeMetrics {
     /// A compaction of the backend file ended.
     default void compacted(long keys, long nanos) {}
 
+    /// Records were written to the WAL, before their sync.
+    default void walWritten(long nanos) {}
+
+    /// A defragmentation started or ended.
+    default void defragmenting(boolean underWay) {}
+
+    /// An entry was applied.
+    default void requestApplied(String operation, boolean success, long nanos) {}
+
+    /// A client's proposal or read ended.
+    default void requestCompleted(String operation, boolean success, long nanos) {}
+
+    /// A range was read from the store; the wait for the read index is not included.
+    default void rangeRead(boolean success, long nanos) {}
+
+    default void leaseGranted(long ttlSeconds) {}
+
+    default void leaseRenewed() {}
+
+    default void leaseRevoked() {}
+
     default void leaderChanged() {}
 
     default void proposalFailed() {}

@@ -57,7 +57,8 @@ public final class BackgroundTasks {
                 proposer,
                 machine.members()::now,
                 config.settings().gate("LeaseCheckpoint"));
-        this.leaseRenewer = new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize);
+        this.leaseRenewer =
+                new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.meters());
         this.questions = new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter = new LeaseRouter(leaseRenewer, questions, machine.leases(), around.peers(), time, config);

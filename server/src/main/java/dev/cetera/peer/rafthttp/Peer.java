@@ -29,7 +29,8 @@ final class Peer {
         this.around = around;
         this.loop = loop;
         around.log().info("starting peer " + shown() + "...");
-        status = new PeerStatus(id, around.time(), around.log());
+        status = new PeerStatus(
+                id, around.time(), around.log(), () -> around.meters().disconnected(id));
         picker = new UrlPicker(urls);
         pipeline = new Pipeline(id, status, picker, around, loop);
         appends = new StreamWriter(id, StreamType.APPEND, status, around);

@@ -10,11 +10,13 @@ final class PeerStatus {
     private final String shown;
     private final TimeSource time;
     private final MergeLogger log;
+    private final Runnable disconnected;
 
     @GuardedBy("this")
     private OptionalLong since = OptionalLong.empty();
 
-    PeerStatus(long id, TimeSource time, MergeLogger log) {
+    PeerStatus(long id, TimeSource time, MergeLogger log, Runnable disconnected) {
+        this.disconnected = disconnected;
         this.shown = Long.toHexString(id);
         this.time = time;
         this.log = log;
@@ -35,6 +37,7 @@ final class PeerStatus {
             log.debug(text);
             return;
         }
+        disconnected.run();
         log.error(text);
         log.info("peer " + shown + " became inactive (message send to peer failed)");
         since = OptionalLong.empty();

@@ -18,7 +18,8 @@ final class Remote {
         this.id = id;
         this.around = around;
         this.loop = loop;
-        status = new PeerStatus(id, around.time(), around.log());
+        status = new PeerStatus(
+                id, around.time(), around.log(), () -> around.meters().disconnected(id));
         pipeline = new Pipeline(id, status, new UrlPicker(urls), around, loop);
     }
 

@@ -14,6 +14,9 @@ public interface TransportMetrics {
     /// A message was refused or not understood.
     void receiveFailed(long from);
 
+    /// A connected peer became inactive.
+    default void disconnected(long peer) {}
+
     /// A probe was answered.
     void roundTrip(long to, long nanos);
 

@@ -52,7 +52,8 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
-        if (authPolicy.onlyWhenOn() && !node.asksWho()) {
+        var policy = authPolicy.at(node.release());
+        if (policy == AuthPolicy.NEVER || (policy.onlyWhenOn() && !node.asksWho())) {
             return next.startCall(call, headers);
         }
         var callCredential = CallCredential.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
@@ -107,7 +108,8 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
                 return;
             }
             if (!call.isCancelled()) {
-                call.close((authPolicy == AuthPolicy.RAW ? why.raw() : why).status(), new Metadata());
+                call.close(
+                        (authPolicy.at(node.release()) == AuthPolicy.RAW ? why.raw() : why).status(), new Metadata());
             }
             serve(new ServerCall.Listener<>() {});
         }

@@ -2,6 +2,8 @@ package dev.cetera.rpc.interceptor;
 
 import static java.util.Map.entry;
 
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import io.grpc.MethodDescriptor;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +16,10 @@ enum AuthPolicy {
     ALWAYS,
     /// As [#ALWAYS], and refused in the words of the maintenance service.
     RAW,
+    /// [#RAW] at release 3.3, then [#ALWAYS].
+    RAW_AT_FIRST,
+    /// [#NEVER] at release 3.3, then [#WHEN_ON].
+    OPEN_AT_FIRST,
     /// Only while access control is on.
     WHEN_ON,
     /// As [#WHEN_ON], but a token that is not good is let through, as that of [dev.cetera.node.Caller.Unknown].
@@ -41,10 +47,10 @@ enum AuthPolicy {
             entry("Cluster/MemberAdd", ALWAYS),
             entry("Cluster/MemberRemove", ALWAYS),
             entry("Cluster/MemberUpdate", ALWAYS),
-            entry("Cluster/MemberList", NEVER),
+            entry("Cluster/MemberList", OPEN_AT_FIRST),
             entry("Cluster/MemberPromote", ALWAYS),
-            entry("Maintenance/Alarm", RAW),
-            entry("Maintenance/Status", NEVER),
+            entry("Maintenance/Alarm", RAW_AT_FIRST),
+            entry("Maintenance/Status", OPEN_AT_FIRST),
             entry("Maintenance/Defragment", RAW),
             entry("Maintenance/Hash", RAW),
             entry("Maintenance/HashKV", RAW),
@@ -53,6 +59,7 @@ enum AuthPolicy {
             entry("Maintenance/Downgrade", WHEN_ON),
             entry("Auth/AuthEnable", ALWAYS),
             entry("Auth/AuthDisable", ALWAYS),
+            entry("Auth/AuthStatus", ALWAYS),
             entry("Auth/Authenticate", NEVER),
             entry("Auth/UserAdd", ALWAYS),
             entry("Auth/UserGet", ALWAYS),
@@ -75,6 +82,15 @@ enum AuthPolicy {
             "grpc.reflection.v1alpha.ServerReflection",
             "v3lockpb.Lock",
             "v3electionpb.Election");
+
+    /// The policy at the presented release.
+    AuthPolicy at(Version release) {
+        return switch (this) {
+            case RAW_AT_FIRST -> Feature.CODED_AUTH_ERRORS.in(release) ? ALWAYS : RAW;
+            case OPEN_AT_FIRST -> Feature.STATUS_NEEDS_USER.in(release) ? WHEN_ON : NEVER;
+            default -> this;
+        };
+    }
 
     boolean onlyWhenOn() {
         return this == WHEN_ON || this == LENIENTLY;

@@ -5,6 +5,7 @@ import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.GrpcMetrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.MetadataKeys;
+import dev.cetera.rpc.ReleaseErrors;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -22,7 +23,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /// Counts the calls and messages of every method, and rejects calls that require a leader while there is none. Watch
 /// and lease keep-alive streams tolerate a short election and end themselves after a long one, because etcd's client
-/// treats this rejection as the end of all its watches. Thread-safe.
+/// treats this rejection as the end of all its watches. Errors are counted and sent in the form of the presented
+/// release. Thread-safe.
 public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     /// gRPC for Go tells a text with every end, though an empty one, and some clients know the end by it.
     private static final Status OK = Status.OK.withDescription("");
@@ -92,7 +94,7 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         counters.started.increment();
         metrics.request(type, headers.get(MetadataKeys.CLIENT_VERSION));
-        var counting = new CountingCall<>(call, counters, type == MethodType.UNARY, inFlight);
+        var counting = new CountingCall<>(call, node, counters, type == MethodType.UNARY, inFlight);
         if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && needsLeader(headers)) {
             counting.close(Refusal.NO_LEADER.status(), new Metadata());
             return new ServerCall.Listener<>() {};
@@ -102,14 +104,16 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     private static final class CountingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final GrpcMetrics.Method counters;
+        private final Node node;
         private final boolean unary;
         private final LongAdder inFlight;
         private final long startNanos;
         private final Attributes attributes;
         private final AtomicBoolean ended = new AtomicBoolean();
 
-        CountingCall(ServerCall<Q, A> call, GrpcMetrics.Method counters, boolean unary, LongAdder inFlight) {
+        CountingCall(ServerCall<Q, A> call, Node node, GrpcMetrics.Method counters, boolean unary, LongAdder inFlight) {
             super(call);
+            this.node = node;
             this.unary = unary;
             this.inFlight = inFlight;
             inFlight.increment();
@@ -138,8 +142,9 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             if (unary && status.isOk()) {
                 counters.sent.increment(); // its one message, by whichever way it went
             }
-            end(status.getCode());
-            super.close(status.isOk() ? OK : status, trailers);
+            var reported = status.isOk() ? OK : ReleaseErrors.of(status, node.release());
+            end(reported.getCode());
+            super.close(reported, trailers);
         }
 
         void end(Status.Code code) {

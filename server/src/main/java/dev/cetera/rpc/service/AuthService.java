@@ -19,6 +19,8 @@ import dev.cetera.api.etcdserverpb.AuthRoleListRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleListResponse;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionResponse;
+import dev.cetera.api.etcdserverpb.AuthStatusRequest;
+import dev.cetera.api.etcdserverpb.AuthStatusResponse;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddResponse;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
@@ -76,6 +78,13 @@ final class AuthService {
     }
 
     private void administration(ServiceBuilder serviceBuilder) {
+        add(
+                serviceBuilder,
+                AuthGrpc.getAuthStatusMethod(),
+                AuthStatusRequest.parser(),
+                AuthStatusResponse.class,
+                InternalRaftRequest.Builder::setAuthStatus,
+                (done, header) -> done.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getAuthEnableMethod(),

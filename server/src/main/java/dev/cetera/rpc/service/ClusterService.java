@@ -103,6 +103,14 @@ final class ClusterService {
     }
 
     private void list(Node node, MemberListRequest request, Callback<MemberListResponse> callback) {
+        if (request.getLinearizable()) {
+            node.linearize(Callback.onTheWayTo(callback, _ -> listLocal(node, callback)));
+        } else {
+            listLocal(node, callback);
+        }
+    }
+
+    private void listLocal(Node node, Callback<MemberListResponse> callback) {
         node.memberList(new MappingCallback<>(
                 callback,
                 done -> done.toBuilder().setHeader(headers.withoutRevision()).build()));

@@ -1,5 +1,6 @@
 package dev.cetera.rpc.service;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.cetera.rpc.RequestParser;
@@ -15,14 +16,21 @@ import io.grpc.health.v1.HealthGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
-/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is always serving. Other
-/// names are unknown; a watch on one reports that and stays open. The two messages have one field each, so no generated
-/// code is used. Thread-safe.
+/// Implements `grpc.health.v1.Health` as etcd does. The server as a whole (the empty name) is serving, except during a
+/// defragmentation if that is configured. Other names are unknown; a watch on one reports that and stays open. The two
+/// messages have one field each, so no generated code is used. Thread-safe.
 final class HealthService {
     private static final String NAME = "grpc.health.v1.Health";
     /// `status: SERVING`
     private static final byte[] SERVING = {1 << 3, 1};
+    /// `status: NOT_SERVING`
+    private static final byte[] NOT_SERVING = {1 << 3, 2};
+
     /// `status: SERVICE_UNKNOWN`
     private static final byte[] UNKNOWN = {1 << 3, 3};
 
@@ -38,7 +46,51 @@ final class HealthService {
         STAY_OPEN
     }
 
-    private HealthService() {}
+    @GuardedBy("this")
+    private final Set<ServerCall<InputStream, InputStream>> watches = new HashSet<>();
+
+    @GuardedBy("this")
+    private int defragmentations;
+
+    @GuardedBy("this")
+    private boolean reportsDefragmentation;
+
+    synchronized void reportDefragmentation() {
+        reportsDefragmentation = true;
+    }
+
+    /// Counts a defragmentation until its future completes.
+    synchronized void defragmenting(CompletableFuture<?> finished) {
+        if (!reportsDefragmentation || finished.isDone()) {
+            return;
+        }
+        if (defragmentations++ == 0) {
+            publish();
+        }
+        var _ = finished.thenRun(this::defragmented);
+    }
+
+    private synchronized void defragmented() {
+        if (--defragmentations == 0) {
+            publish();
+        }
+    }
+
+    private synchronized void publish() {
+        for (var watch : List.copyOf(watches)) {
+            if (!watch.isCancelled()) {
+                watch.sendMessage(new ByteArrayInputStream(status()));
+            }
+        }
+    }
+
+    private synchronized byte[] status() {
+        return defragmentations == 0 ? SERVING : NOT_SERVING;
+    }
+
+    private synchronized void forget(ServerCall<InputStream, InputStream> watch) {
+        watches.remove(watch);
+    }
 
     private static ServiceDescriptor descriptor() {
         return ServiceDescriptor.newBuilder(NAME)
@@ -48,7 +100,7 @@ final class HealthService {
                 .build();
     }
 
-    static ServerServiceDefinition definition() {
+    ServerServiceDefinition definition() {
         return ServerServiceDefinition.builder(descriptor())
                 .addMethod(CHECK, handler(After.CLOSE))
                 .addMethod(WATCH, handler(After.STAY_OPEN))
@@ -62,7 +114,7 @@ final class HealthService {
                 .build();
     }
 
-    private static ServerCallHandler<InputStream, InputStream> handler(After after) {
+    private ServerCallHandler<InputStream, InputStream> handler(After after) {
         return (call, _) -> {
             call.request(1);
             return new ServerCall.Listener<>() {
@@ -70,11 +122,16 @@ final class HealthService {
                 public void onMessage(InputStream message) {
                     answer(call, message, after);
                 }
+
+                @Override
+                public void onCancel() {
+                    forget(call);
+                }
             };
         };
     }
 
-    private static void answer(ServerCall<InputStream, InputStream> call, InputStream message, After after) {
+    private synchronized void answer(ServerCall<InputStream, InputStream> call, InputStream message, After after) {
         boolean known;
         try {
             known = service(message).isEmpty();
@@ -87,9 +144,11 @@ final class HealthService {
             return;
         }
         call.sendHeaders(new Metadata());
-        call.sendMessage(new ByteArrayInputStream(known ? SERVING : UNKNOWN));
+        call.sendMessage(new ByteArrayInputStream(known ? status() : UNKNOWN));
         if (after == After.CLOSE) {
             call.close(Status.OK, new Metadata());
+        } else if (known) {
+            watches.add(call);
         }
     }
 

@@ -24,8 +24,11 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.MappingCallback;
 import dev.cetera.rpc.call.ResponseHeaders;
 import dev.cetera.rpc.call.ServiceBuilder;
+import dev.cetera.version.Feature;
 import io.grpc.ServerServiceDefinition;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// Implements the Maintenance service, the administrative operations on a single member. Thread-safe.
 final class MaintenanceService {
@@ -36,9 +39,12 @@ final class MaintenanceService {
     private final RpcLimits limits;
     private final Histogram snapshotDurations;
     private final Executor senders;
+    private final HealthService health;
 
     /// @param senders run what may wait for the disk
-    MaintenanceService(Node node, RpcLimits limits, Histogram snapshotDurations, Executor senders) {
+    MaintenanceService(
+            Node node, RpcLimits limits, Histogram snapshotDurations, Executor senders, HealthService health) {
+        this.health = health;
         this.node = node;
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
@@ -65,7 +71,12 @@ final class MaintenanceService {
         node.alarm(
                 request,
                 new MappingCallback<>(
-                        callback, done -> done.toBuilder().clearHeader().build()));
+                        callback,
+                        done -> Feature.ALARM_HEADER.in(node.release())
+                                ? done.toBuilder()
+                                        .setHeader(headers.complete(done.getHeader()))
+                                        .build()
+                                : done.toBuilder().clearHeader().build()));
     }
 
     private void status(Node node, StatusRequest request, Callback<StatusResponse> callback) {
@@ -89,19 +100,24 @@ final class MaintenanceService {
 
     private void defragment(Node node, DefragmentRequest request, Callback<DefragmentResponse> callback) {
         LOG.notice("starting to defragment the storage backend...");
+        var finished = new CompletableFuture<@Nullable Void>();
         node.defragment(new Callback<>() {
             @Override
             public void done(DefragmentResponse value) {
+                finished.complete(null);
                 LOG.notice("finished defragmenting the storage backend");
                 callback.done(DefragmentResponse.getDefaultInstance());
             }
 
             @Override
             public void refused(Refusal why) {
+                finished.complete(null);
                 LOG.error("failed to defragment the storage backend (" + why.text() + ")");
                 callback.refused(why);
             }
         });
+        // Only now, so that a caller without permission, who is rejected at once, cannot change the status.
+        health.defragmenting(finished);
     }
 
     private void moveLeader(Node node, MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {

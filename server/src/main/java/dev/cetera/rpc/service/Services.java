@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The registry of a member's gRPC methods, by name. Other methods return `UNIMPLEMENTED`. Thread-safe: immutable
-/// except for one counter.
+/// except for one counter and the health status.
 public final class Services extends HandlerRegistry {
     /// Methods whose one answer may be too long for gRPC.
     private static final Set<String> MAY_BE_LONG = Set.of(
@@ -36,6 +36,7 @@ public final class Services extends HandlerRegistry {
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     private final List<ServerServiceDefinition> services;
     private final LongAdder unaryInFlight = new LongAdder();
+    private final HealthService health = new HealthService();
     private final int limit;
 
     /// All services of one member.
@@ -82,9 +83,9 @@ public final class Services extends HandlerRegistry {
                 new KvService(node, limits).definition(),
                 new LeaseService(node, limits).definition(),
                 new ClusterService(node, limits).definition(),
-                new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders).definition(),
+                new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders, health).definition(),
                 new AuthService(node, limits).definition(),
-                HealthService.definition());
+                health.definition());
         services = Stream.concat(own, others.stream())
                 .map(service ->
                         counted(AuthInterceptor.service(service, node, certificates), node, metrics, unaryInFlight))
@@ -124,6 +125,11 @@ public final class Services extends HandlerRegistry {
                         .map(service ->
                                 counted(RequestParsingGuard.service(service, limit), node, metrics, new LongAdder()))
                         .toList());
+    }
+
+    /// Makes the gRPC health service report `NOT_SERVING` during a defragmentation.
+    public void reportDefragmentation() {
+        health.reportDefragmentation();
     }
 
     /// Unary calls that have not been answered yet.

@@ -210,6 +210,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private final MessageDigest digest = sha256();
         private final byte[] chunk = new byte[CHUNK_BYTES];
         private long remaining;
+        private @Nullable String version;
         private boolean over;
 
         Transfer(SnapshotSource source) {
@@ -241,10 +242,14 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             return response(UnsafeByteOperations.unsafeWrap(chunk, 0, length));
         }
 
-        private SnapshotResponse response(ByteString blob) {
+        private SnapshotResponse response(ByteString blob) throws IOException {
+            if (version == null) {
+                version = source.storageVersion();
+            }
             return SnapshotResponse.newBuilder()
                     .setRemainingBytes(remaining)
                     .setBlob(blob)
+                    .setVersion(version)
                     .build();
         }
     }

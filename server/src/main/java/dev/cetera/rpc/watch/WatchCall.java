@@ -5,9 +5,11 @@ import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
+import dev.cetera.rpc.ReleaseErrors;
 import dev.cetera.rpc.RequestParser;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.interceptor.CallerContext;
+import dev.cetera.version.Feature;
 import dev.cetera.watch.EventFilter;
 import dev.cetera.watch.KeyRange;
 import dev.cetera.watch.Response;
@@ -28,10 +30,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A half-close by the client is ignored: events flow until the call is cancelled.
 final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
-    /// Go's form of the error; clients look for it.
-    private static final String DENIED =
-            "rpc error: code = PermissionDenied desc = " + Refusal.PERMISSION_DENIED.text();
-
     private static final String TOO_MANY =
             "rpc error: code = ResourceExhausted desc = etcdserver: too many watchers; cancel some, or raise -Xmx";
 
@@ -94,6 +92,11 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// The one place where a watch begins. Who the caller is, is asked with each: a token may have ended since
     /// the last one.
     private void create(WatchCreateRequest request) {
+        if (request.getStartRevision() < 0
+                && Feature.NEGATIVE_WATCH_REVISION_REJECTED.in(watching.member().release())) {
+            command((hub, open) -> hub.refuse(open, Refusal.COMPACTED.text()));
+            return;
+        }
         var callCredential = CallerContext.proof(call);
         var token = callCredential.token();
         var name = callCredential.name();
@@ -109,7 +112,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
 
             @Override
             public void refused(Refusal why) {
-                command((hub, open) -> hub.refuse(open, DENIED));
+                command((hub, open) -> hub.refuse(open, reason(why)));
             }
         });
     }
@@ -118,8 +121,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private void create(WatchCreateRequest request, Caller known) {
         var spec = spec(request);
         command((hub, open) -> {
-            if (!mayWatch(known, spec.range())) {
-                hub.refuse(open, DENIED);
+            var why = refuses(known, spec.range());
+            if (why != null) {
+                hub.refuse(open, reason(why));
             } else if (!watching.memory().admits(open, spec)) {
                 hub.refuse(open, TOO_MANY);
             } else {
@@ -129,8 +133,12 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         });
     }
 
-    private boolean mayWatch(Caller who, KeyRange range) {
-        return watching.member().mayWatch(who, range.key(), range.rangeEnd());
+    private String reason(Refusal why) {
+        return ReleaseErrors.watchCancelReason(why, watching.member().release());
+    }
+
+    private @Nullable Refusal refuses(Caller who, KeyRange range) {
+        return watching.member().refusesWatch(who, range.key(), range.rangeEnd());
     }
 
     @Override
@@ -191,7 +199,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     void judgeAgain(WatchHub hub) {
         var who = caller.ofNow();
         if (stream != null) {
-            hub.revoke(stream, range -> mayWatch(who, range), DENIED);
+            hub.revoke(stream, range -> refuses(who, range) == null, reason(Refusal.PERMISSION_DENIED));
         }
     }
 

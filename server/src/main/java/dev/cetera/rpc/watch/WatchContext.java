@@ -1,8 +1,11 @@
 package dev.cetera.rpc.watch;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
+import dev.cetera.version.Version;
+import org.jspecify.annotations.Nullable;
 
 /// The member state that watches depend on. Thread-safe; the methods only read memory.
 public interface WatchContext {
@@ -21,8 +24,12 @@ public interface WatchContext {
     /// Finds out whom a token was given to; refused when it is not good.
     void identify(String token, Callback<Caller> callback);
 
-    /// Whether a caller may watch a range, written as in a request.
-    boolean mayWatch(Caller caller, byte[] key, byte[] rangeEnd);
+    /// The presented release.
+    Version release();
+
+    /// Why a caller may not watch a range, written as in a request; null if it may.
+    @Nullable
+    Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd);
 
     /// Another number whenever callers may have other rights than before.
     long rightsMoment();
@@ -55,8 +62,13 @@ public interface WatchContext {
             }
 
             @Override
-            public boolean mayWatch(Caller caller, byte[] key, byte[] rangeEnd) {
-                return node.as(caller).mayWatch(key, rangeEnd) == null;
+            public Version release() {
+                return node.release();
+            }
+
+            @Override
+            public @Nullable Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd) {
+                return node.as(caller).mayWatch(key, rangeEnd);
             }
 
             @Override

@@ -6,6 +6,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.SteppedEngine;
+import dev.cetera.node.spi.NodeMetrics;
 import java.util.ArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,8 @@ class LeaseRenewerTest {
                             false),
                     member.time(),
                     SteppedEngine.Settings.DEFAULTS.config(),
-                    _ -> {});
+                    _ -> {},
+                    NodeMetrics.NONE);
             var refused = new ArrayList<Integer>();
             for (int i = 0; i < 32; i++) {
                 int number = i;

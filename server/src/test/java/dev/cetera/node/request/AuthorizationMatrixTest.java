@@ -18,6 +18,7 @@ import dev.cetera.api.etcdserverpb.AuthRoleGetRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleListRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthStatusRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.AuthUserDeleteRequest;
@@ -31,6 +32,7 @@ import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.DefragmentRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.api.etcdserverpb.HashKVRequest;
 import dev.cetera.api.etcdserverpb.HashRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
@@ -345,6 +347,7 @@ class AuthorizationMatrixTest {
 
     private static void maintenance(List<Row> rows) {
         rows.add(new Row("Maintenance/Status", "", StatusRequest.getDefaultInstance(), ANYBODY));
+        rows.add(new Row("Maintenance/Downgrade", "", DowngradeRequest.getDefaultInstance(), ROOT));
         rows.add(alarm(AlarmAction.GET, SOMEBODY));
         rows.add(alarm(AlarmAction.ACTIVATE, ROOT));
         rows.add(alarm(AlarmAction.DEACTIVATE, ROOT));
@@ -414,6 +417,7 @@ class AuthorizationMatrixTest {
                         .setPerm(Permission.getDefaultInstance())
                         .build(),
                 AuthRoleRevokePermissionRequest.newBuilder().setRole("x").build(),
+                AuthStatusRequest.getDefaultInstance(),
                 AuthEnableRequest.getDefaultInstance(),
                 AuthDisableRequest.getDefaultInstance())) {
             var name = request.getDescriptorForType().getName().replaceFirst("Request$", "");

@@ -186,7 +186,8 @@ final class BrokenStreamTest {
                 Runnable::run);
         var urls = new UrlPicker(List.of(new PeerUrl("http", "two", port.getLocalPort())));
         var loop = eventLoops.workers().next();
-        var reader = new StreamReader(2, StreamType.MESSAGE, new PeerStatus(2, time, log), urls, around, loop);
+        var reader =
+                new StreamReader(2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, around, loop);
         loop.execute(reader::start);
         port.setSoTimeout((int) SOON.toMillis());
         try (var socket = port.accept()) {

@@ -288,7 +288,7 @@ final class MaintenanceAndLeaseTest {
     @Test
     void whatIsNotServedIsUnimplemented() {
         var later = AuthGrpc.getUserListMethod().toBuilder()
-                .setFullMethodName("etcdserverpb.Auth/AuthStatus")
+                .setFullMethodName("etcdserverpb.Auth/NoSuchMethod")
                 .build();
         var status = catchThrowableOfType(
                         StatusRuntimeException.class,

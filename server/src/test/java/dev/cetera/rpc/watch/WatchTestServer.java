@@ -1,5 +1,6 @@
 package dev.cetera.rpc.watch;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.listener.TestServer;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Changes;
@@ -7,6 +8,8 @@ import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
 import dev.cetera.watch.EventRing;
 import dev.cetera.watch.WatchLimits;
 import io.grpc.ManagedChannel;
@@ -154,8 +157,13 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
     }
 
     @Override
-    public boolean mayWatch(Caller caller, byte[] key, byte[] rangeEnd) {
-        return true;
+    public Version release() {
+        return Releases.DEFAULT;
+    }
+
+    @Override
+    public @Nullable Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd) {
+        return null;
     }
 
     @Override

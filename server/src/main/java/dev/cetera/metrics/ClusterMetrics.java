@@ -1,0 +1,79 @@
+package dev.cetera.metrics;
+
+import dev.cetera.metrics.Registry.Sample;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+
+/// The members, connections and alarms that one member knows, and its feature gates. Thread-safe.
+public final class ClusterMetrics {
+    /// An active alarm.
+    public record Alarm(long member, String type) {}
+
+    private final Registry registry;
+    private final Map<Long, Counter> disconnects = new ConcurrentHashMap<>();
+    private volatile String local = "";
+
+    ClusterMetrics(Registry registry) {
+        this.registry = registry;
+    }
+
+    /// Registers the gauges, which are read at each scrape.
+    ///
+    /// @param members the IDs of all members, including `self`
+    public void follow(long self, Supplier<List<Long>> members, LongPredicate connected, Supplier<List<Alarm>> alarms) {
+        local = Long.toHexString(self);
+        registry.collected(
+                "etcd_network_known_peers",
+                "1 for each member of the cluster.",
+                () -> members.get().stream().map(id -> peer(id, true)).toList());
+        registry.collected(
+                "etcd_network_active_peers",
+                "Whether the peer is connected: 1, else 0.",
+                () -> members.get().stream()
+                        .filter(id -> id != self)
+                        .map(id -> peer(id, connected.test(id)))
+                        .toList());
+        registry.collected(
+                "etcd_debugging_server_alarms",
+                "1 for each active alarm.",
+                () -> alarms.get().stream().map(ClusterMetrics::alarm).toList());
+    }
+
+    private Sample peer(long id, boolean set) {
+        return new Sample(set ? 1 : 0, List.of("Local", local, "Remote", Long.toHexString(id)));
+    }
+
+    private static Sample alarm(Alarm alarm) {
+        return new Sample(1, List.of("alarm_type", alarm.type(), "server_id", Long.toHexString(alarm.member())));
+    }
+
+    /// A connected peer became inactive.
+    public void disconnected(long peer) {
+        disconnects
+                .computeIfAbsent(
+                        peer,
+                        _ -> registry.counter(
+                                "etcd_network_disconnected_peers_total",
+                                "Connections to the peer that were lost.",
+                                "Local",
+                                local,
+                                "Remote",
+                                Long.toHexString(peer)))
+                .increment();
+    }
+
+    /// @param stage `ALPHA` or `BETA`
+    public void featureGate(String name, String stage, boolean enabled) {
+        registry.gauge(
+                        "etcd_server_feature_enabled",
+                        "Whether the feature gate is on: 1, else 0.",
+                        "name",
+                        name,
+                        "stage",
+                        stage)
+                .set(enabled ? 1 : 0);
+    }
+}
