@@ -15,6 +15,7 @@ import dev.cetera.http.ops.OpsRoutes;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.memory.MemoryBudget;
@@ -237,9 +238,15 @@ public final class Cetera implements AutoCloseable {
             var address =
                     known.computeIfAbsent(url.address(), given -> url.isSocketFile() ? given : shown(bound.next()));
             if (url.isSecure()) {
-                LOG.info("serving client requests on " + address);
+                LOG.info(
+                        "serving client requests on " + address,
+                        LogEvent.of("serving client traffic securely").with("address", address));
             } else {
-                LOG.notice("serving insecure client requests on " + address + ", this is strongly discouraged!");
+                LOG.log(
+                        LogLevel.NOTICE,
+                        "serving insecure client requests on " + address + ", this is strongly discouraged!",
+                        LogEvent.of("serving client traffic insecurely; this is strongly discouraged!")
+                                .with("address", address));
             }
         }
     }

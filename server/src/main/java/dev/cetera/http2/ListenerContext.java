@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The state that all connections of one listener share. Thread-safe.
 ///
+/// @param endpoint   `client` or `peer`, for the log
 /// @param heard      opens when connections may be read
 /// @param pages      the router for plain HTTP; null until `heard` opens
 /// @param calls      opens when gRPC is served
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// @param unsent     response bytes that grpc-java buffers for its clients
 /// @param memory     the budgets for requests and open streams
 public record ListenerContext(
+        String endpoint,
         ConnectionGate heard,
         Supplier<@Nullable HttpRouter> pages,
         ConnectionGate calls,

@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
 /// holds back incoming data until the check completes. Confined to the connection's event loop.
 final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final ServerTls tls;
+    private final String endpoint;
     private final String serverName;
     private final TlsDetector.HandlerFactory handlerFactory;
     private final Queue<Object> held = new ArrayDeque<>();
     private boolean over;
 
-    ClientCertVerifier(ServerTls tls, String serverName, TlsDetector.HandlerFactory handlerFactory) {
+    ClientCertVerifier(ServerTls tls, String endpoint, String serverName, TlsDetector.HandlerFactory handlerFactory) {
         this.tls = tls;
+        this.endpoint = endpoint;
         this.serverName = serverName;
         this.handlerFactory = handlerFactory;
     }
@@ -93,7 +95,7 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private void refuse(ChannelHandlerContext ctx, Throwable why, SSLSession session) {
         if (!over) {
             over = true;
-            TlsDetector.reject(ctx.channel(), why, serverName, session);
+            TlsDetector.reject(ctx.channel(), endpoint, why, serverName, session);
         }
     }
 

@@ -40,6 +40,7 @@ public final class HttpListener implements AutoCloseable {
         bound = address.socket();
         var gate = new ConnectionGate(opened);
         var lines = new ListenerContext(
+                "client",
                 gate,
                 () -> opened.getNow(null),
                 gate,

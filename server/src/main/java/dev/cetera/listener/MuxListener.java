@@ -167,6 +167,7 @@ public final class MuxListener implements AutoCloseable {
         var services = new DeferredRegistry();
         var gate = new ConnectionGate(opened);
         var lines = new ListenerContext(
+                "client",
                 gate,
                 () -> opened.getNow(null),
                 gate,
@@ -210,6 +211,7 @@ public final class MuxListener implements AutoCloseable {
         var services = new DeferredRegistry();
         var first = startupPolicy.router(opened, release);
         var lines = new ListenerContext(
+                "peer",
                 new ConnectionGate(CompletableFuture.completedFuture(first)),
                 () -> opened.getNow(first),
                 new ConnectionGate(opened),

@@ -2,6 +2,7 @@ package dev.cetera.listener;
 
 import dev.cetera.http2.ListenerContext;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.Connections;
 import dev.cetera.net.ListenerSecurity;
@@ -100,20 +101,28 @@ final class TlsDetector extends ByteToMessageDecoder {
             });
             var handler = tls.newHandler(
                     ctx.alloc(), protocols, whileOpen, lines.times().firstBytesMillis());
-            pipeline.addAfter(ctx.name(), null, new ClientCertVerifier(tls, ServerNames.requested(in), handlerFactory));
+            var verifier = new ClientCertVerifier(tls, lines.endpoint(), ServerNames.requested(in), handlerFactory);
+            pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);
             pipeline.remove(this); // hands on what it has read
         } else if (clear == ListenerSecurity.Clear.SERVED) {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
             pipeline.remove(this);
         } else {
-            reject(ctx.channel(), new NotSslRecordException(), "", null);
+            reject(ctx.channel(), lines.endpoint(), new NotSslRecordException(), "", null);
             in.skipBytes(in.readableBytes());
         }
     }
 
-    static void reject(Channel channel, Throwable why, String serverName, @Nullable SSLSession session) {
-        LOG.info(HandshakeErrors.line(Connections.remoteAddress(channel), why, serverName, session));
+    static void reject(
+            Channel channel, String endpoint, Throwable why, String serverName, @Nullable SSLSession session) {
+        var remote = Connections.remoteAddress(channel);
+        LOG.info(
+                HandshakeErrors.line(remote, why, serverName, session),
+                LogEvent.of("rejected connection on " + endpoint + " endpoint")
+                        .with("remote-addr", remote)
+                        .with("server-name", serverName)
+                        .with("error", HandshakeErrors.of(why)));
         var _ = channel.close();
     }
 

@@ -4,16 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.testkit.Await;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ProgramLogTest {
     private static final String READY = "ready to serve client requests";
@@ -68,6 +78,87 @@ final class ProgramLogTest {
                 .isEqualTo("3.6");
         assertThat(line(logOfStart(), READY).get("level").getAsString()).isEqualTo("info");
         assertThat(logOfStart("--logger=capnslog")).contains(" I | embed: " + READY);
+    }
+
+    private static int freePort() throws IOException {
+        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"client, --auto-tls", "peer, --peer-auto-tls"})
+    void aRejectedConnectionIsLoggedWithItsEndpoint(String endpoint, String tlsFlag) throws IOException {
+        int port = freePort();
+        var message = "rejected connection on " + endpoint + " endpoint";
+        var listen = "--listen-" + endpoint + "-urls=https://127.0.0.1:" + port;
+        try (var program = start("--logger=zap", tlsFlag, listen)) {
+            program.awaitOutput(READY);
+            try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.getOutputStream().write('G');
+                program.awaitOutput("does not look like a TLS handshake\"}");
+                assertThat(line(program.output(), message).get("remote-addr").getAsString())
+                        .isEqualTo("127.0.0.1:" + socket.getLocalPort());
+            }
+        }
+    }
+
+    @Test
+    void servedAddressesAndHashChecksAreLoggedWithEtcdsMessages() throws IOException {
+        var address = "127.0.0.1:" + freePort();
+        try (var program = start(
+                "--initial-cluster-release=3.6",
+                "--listen-client-urls=http://" + address,
+                "--feature-gates=CompactHashCheck=true",
+                "--compact-hash-check-time=100ms")) {
+            program.awaitOutput("\"msg\":\"finished compaction hash check\"");
+            program.awaitOutput("\"msg\":\"serving client traffic insecurely; this is strongly discouraged!\","
+                    + "\"address\":\"" + address + "\"");
+        }
+    }
+
+    @Test
+    @Tag("interop")
+    void aSentSnapshotIsLoggedWithEtcdsMessages() throws Exception {
+        int port = freePort();
+        var leaderUrl = "http://127.0.0.1:" + freePort();
+        var learnerUrl = "http://127.0.0.1:" + freePort();
+        try (var program = start(
+                "--initial-cluster-release=3.6",
+                "--listen-client-urls=http://127.0.0.1:" + port,
+                "--listen-peer-urls=" + leaderUrl,
+                "--initial-advertise-peer-urls=" + leaderUrl,
+                "--initial-cluster=default=" + leaderUrl,
+                "--snapshot-count=1",
+                "--snapshot-catchup-entries=1")) {
+            program.awaitOutput(READY);
+            program.awaitOutput("saved snapshot");
+            program.awaitOutput("set initial cluster version");
+            var channel = Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
+                    .build();
+            long id;
+            try {
+                var add = MemberAddRequest.newBuilder().addPeerURLs(learnerUrl).setIsLearner(true);
+                id = ClusterGrpc.newBlockingStub(channel)
+                        .memberAdd(add.build())
+                        .getMember()
+                        .getID();
+            } finally {
+                channel.shutdownNow();
+            }
+            try (var _ = new RunningMember(
+                    dir.resolve("learner"),
+                    "--name=learner",
+                    "--listen-peer-urls=" + learnerUrl,
+                    "--initial-advertise-peer-urls=" + learnerUrl,
+                    "--initial-cluster=default=" + leaderUrl + ",learner=" + learnerUrl,
+                    "--initial-cluster-state=existing")) {
+                for (var verb : List.of("sending", "sent")) {
+                    program.awaitOutput("\"msg\":\"" + verb + " database snapshot\",\"remote-peer-id\":\""
+                            + Long.toHexString(id) + "\"");
+                }
+            }
+        }
     }
 
     @Test

@@ -532,6 +532,7 @@ class SecurePortTest {
         var waiting = new ArrayDeque<Runnable>();
         var open = new ConnectionGate(CompletableFuture.completedFuture("open"));
         var lines = new ListenerContext(
+                "client",
                 open,
                 () -> null,
                 open,

@@ -229,6 +229,7 @@ public final class CorruptionCheck {
     /// Goes back from the newest compaction until one shows a mismatch or all members confirm one.
     private CompletableFuture<Void> compareCompactions(List<KvHash> newestFirst) {
         if (newestFirst.isEmpty()) {
+            LOG.info("finished compaction hash check");
             return CompletableFuture.completedFuture(null);
         }
         var own = newestFirst.getFirst();

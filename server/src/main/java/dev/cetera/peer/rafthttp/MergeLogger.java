@@ -3,6 +3,7 @@ package dev.cetera.peer.rafthttp;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.golang.GoDuration;
 import dev.cetera.logs.Log;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
 import java.util.ArrayList;
@@ -51,6 +52,10 @@ final class MergeLogger {
 
     void info(String text) {
         log.info(text);
+    }
+
+    void info(String text, LogEvent event) {
+        log.info(text, event);
     }
 
     void debug(String text) {

@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import dev.cetera.golang.GoHumanize;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.peer.client.PeerUrl;
@@ -72,8 +73,10 @@ final class SnapshotSender {
         int messageSize = MessageCodec.size(snapshot.message());
         long total = messageSize + snapshot.database().size();
         around.log()
-                .info("start to send database snapshot [index: " + index + ", to " + shown() + ", size "
-                        + GoHumanize.bytes(total) + "]...");
+                .info(
+                        "start to send database snapshot [index: " + index + ", to " + shown() + ", size "
+                                + GoHumanize.bytes(total) + "]...",
+                        event("sending database snapshot", index, total));
         var url = picker.pick();
         var failure = post(url, snapshot, messageSize);
         closeSource(snapshot);
@@ -82,7 +85,10 @@ final class SnapshotSender {
             status.activate();
             around.meters().sent(peer, total);
             around.inbound().snapshotDelivered(peer, true);
-            around.log().info("database snapshot [index: " + index + ", to: " + shown() + "] sent out successfully");
+            around.log()
+                    .info(
+                            "database snapshot [index: " + index + ", to: " + shown() + "] sent out successfully",
+                            event("sent database snapshot", index, total));
             return;
         }
         around.log()
@@ -161,6 +167,14 @@ final class SnapshotSender {
         if (sending != null) {
             sending.close();
         }
+    }
+
+    private LogEvent event(String message, long index, long bytes) {
+        return LogEvent.of(message)
+                .withId("remote-peer-id", peer)
+                .with("snapshot-index", index)
+                .with("bytes", bytes)
+                .with("size", GoHumanize.bytes(bytes));
     }
 
     private String shown() {
