@@ -43,7 +43,7 @@ public final class Lessor {
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
     /// The estimated heap usage of a lease without its keys.
-    public static final long LEASE_BYTES = 128;
+    public static final long LEASE_BYTES = 144;
 
     /// An attached key's map entries, plus most of what deleting it takes: a lease that expires deletes all its keys
     /// at once, and that cannot be refused.
