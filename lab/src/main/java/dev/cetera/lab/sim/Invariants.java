@@ -8,6 +8,7 @@ import dev.cetera.raft.Role;
 import dev.cetera.raftpb.MalformedException;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -314,6 +315,9 @@ final class Invariants implements LogView.Listener {
             checkVoters(host);
         }
         lookAtCommitted(host, now);
+        ReferenceLog.check(
+                Collections.disjoint(host.engine().confState().voters(), referenceLog.learners()),
+                () -> host + " counts the vote of a learner: " + host.engine().confState());
         lookAtLeader(host, now);
         lookAtQuorum(host, now);
         lookAtDisk(host, now);

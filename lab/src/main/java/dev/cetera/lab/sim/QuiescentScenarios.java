@@ -2,14 +2,18 @@ package dev.cetera.lab.sim;
 
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
+import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
+import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.node.Callback;
+import dev.cetera.version.Feature;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Checks behavior that can only be required of an idle, fault-free cluster. The cluster must:
 ///
 /// - transfer leadership without losing a lease renewal;
+/// - not shorten a renewed lease to an older checkpoint;
 /// - serve reads before the first write;
 /// - report a failed leadership transfer and keep working;
 /// - retry requests to the leader, and cope with losing it;
@@ -33,6 +37,9 @@ final class QuiescentScenarios {
     /// Clients choose smaller ones.
     private static final long LEASE = 1L << 40;
 
+    /// In seconds: much longer than a leadership transfer.
+    private static final long CHECKPOINTED_TTL = 10;
+
     /// Long enough for a new leader to renew a lease, and too short for it to let one end.
     private static final long UNTIL_RENEWED = 2 * EventQueue.SECOND;
 
@@ -54,6 +61,7 @@ final class QuiescentScenarios {
     /// Takes some twenty seconds, and leaves all well.
     void run() throws Exception {
         if (finalChecks.members().size() > 2) {
+            renewCheckpointed();
             renewLate();
             handOver();
             askInVain();
@@ -74,6 +82,39 @@ final class QuiescentScenarios {
 
     private List<Host> allBut(Host one) {
         return finalChecks.members().stream().filter(host -> host != one).toList();
+    }
+
+    /// A lease with a short checkpoint is renewed, and then another member leads.
+    private void renewCheckpointed() throws Exception {
+        var leader = leader();
+        if (!Feature.LEASE_CHECKPOINTS.in(leader.engine().membership().version())) {
+            return;
+        }
+        var next = allBut(leader).getFirst();
+        var grant = LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(CHECKPOINTED_TTL);
+        var checkpoint = LeaseCheckpoint.newBuilder().setID(LEASE).setRemainingTTL(1);
+        var checkpoints = LeaseCheckpointRequest.newBuilder().addCheckpoints(checkpoint);
+        var steps = new AtomicInteger();
+        leader.soon(leader.life(), 0, () -> {
+            var proposer = leader.engine().proposer();
+            proposer.propose(InternalRaftRequest.newBuilder().setLeaseGrant(grant), Callback.ignoring());
+            proposer.propose(InternalRaftRequest.newBuilder().setLeaseCheckpoint(checkpoints), countedBy(steps));
+        });
+        finalChecks.await(() -> steps.get() == 1 ? null : leader + " does not apply a lease checkpoint");
+        long renewed = eventQueue.now();
+        leader.soon(leader.life(), 0, () -> leader.engine().leaseRouter().renew(LEASE, countedBy(steps)));
+        finalChecks.await(() -> steps.get() == 2 ? null : leader + " does not renew a checkpointed lease");
+        // A cluster without space grants no lease.
+        boolean granted = leader.engine().machine().leases().exists(LEASE);
+        operators.moveLeader(leader, next, _ -> {});
+        var lessor = next.engine().machine().leases();
+        finalChecks.await(() -> lessor.isPrimary() ? null : leader + " can't hand over to " + next);
+        long least = CHECKPOINTED_TTL - (eventQueue.now() - renewed) / EventQueue.SECOND - 2;
+        long left = lessor.timeToLive(LEASE, next.clock.nanos()).remainingSeconds();
+        ReferenceLog.check(
+                !granted || left >= least, () -> next + " shortens a renewed lease to its checkpoint: " + left + " s");
+        finalChecks.await(finalChecks::livingLeases);
+        finalChecks.await(finalChecks::unsettled);
     }
 
     /// A client renews a lease that has just ended, and waits for its revocation. Before that another member comes
