@@ -138,6 +138,13 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program(name, command, all);
     }
 
+    /// The same program with more flags at every start.
+    public Program withFlags(String... flags) {
+        var all = new ArrayList<>(command);
+        all.addAll(List.of(flags));
+        return new Program(name, all, environment);
+    }
+
     /// The folder that holds `bin/cetera`: the one that `bin/lab` names, else the current one or the nearest
     /// above it.
     static Path repository() {

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
 /// Writes to a cluster without pause while things happen to it, and says at the end whether every promise was
@@ -31,7 +32,7 @@ public final class Writers implements AutoCloseable {
 
     private final WriteLog writeLog = new WriteLog();
     private final List<Writer> writers = new ArrayList<>();
-    private final List<RawConnection> connections = new ArrayList<>();
+    private final List<RawConnection> connections = new CopyOnWriteArrayList<>();
     private volatile boolean stopping;
 
     private Writers() {}
@@ -62,6 +63,11 @@ public final class Writers implements AutoCloseable {
         } finally {
             writer.ended.countDown();
         }
+    }
+
+    /// Lets the writers also fail over to `member`, which has joined since the start.
+    public void include(Member member) {
+        connections.add(new RawConnection(member));
     }
 
     public WriteLog timeline() {
@@ -142,6 +148,9 @@ public final class Writers implements AutoCloseable {
     static boolean excusable(StatusRuntimeException e) {
         return switch (e.getStatus().getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, CANCELLED, UNKNOWN -> true;
+            // A change of users or roles overtook the request.
+            case INVALID_ARGUMENT ->
+                "etcdserver: revision of auth store is old".equals(e.getStatus().getDescription());
             default -> false;
         };
     }

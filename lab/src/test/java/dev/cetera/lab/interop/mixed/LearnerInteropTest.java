@@ -1,0 +1,108 @@
+package dev.cetera.lab.interop.mixed;
+
+import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Grows a cluster from one Cetera member to three voters, through a learner of each kind.
+@Tag("interop")
+class LearnerInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("dev.cetera.lab.interop.mixed.Releases#selected")
+    void aLearnerOfEachKindIsAddedAndPromoted(String release) throws Exception {
+        // The strict check would delay the second learner until all members have been connected for 5 s.
+        Cluster cluster = Cluster.of(evidence.directory(), 1, "--strict-reconfig-check=false");
+        var mixed = MixedCluster.start(
+                evidence, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release)));
+        Member founder = cluster.member(0);
+
+        Member go = addAndPromote(mixed, "go", Program.etcd(release), founder);
+        mixed.lead(go);
+        // As a follower, the founder forwards the promotion to the Go leader.
+        Member cetera = addAndPromote(mixed, "cetera", CETERA, founder);
+        mixed.lead(cetera);
+
+        // Each promotion must have reached the records that the other kind reads at its start.
+        mixed.replace(founder, Program.etcd(release));
+        mixed.replace(go, CETERA);
+        for (Member member : cluster.members()) {
+            assertThat(learners(cluster, member))
+                    .as("learners on %s", member.name())
+                    .isEmpty();
+        }
+        mixed.verify();
+    }
+
+    private static Member addAndPromote(MixedCluster mixed, String name, Program kind, Member through)
+            throws Exception {
+        Cluster cluster = mixed.cluster();
+        Member learner = cluster.addLearner(name, through);
+        long id = Requests.retried(cluster, () -> cluster.idOf(learner, through));
+        mixed.awaitListed(learner);
+        for (Member voter : cluster.others(learner)) {
+            assertThat(learners(cluster, voter))
+                    .as("learners on %s", voter.name())
+                    .containsExactly(id);
+        }
+        assertRefusesPromotionAndSecondLearner(cluster, through, id);
+
+        mixed.restart(learner, kind);
+        var status = Requests.retried(cluster, () -> cluster.status(learner));
+        assertThat(status.getIsLearner()).isTrue();
+        var put = PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("refused"))
+                .build();
+        assertThatThrownBy(() -> cluster.direct(learner).kv(Requests.DEADLINE).put(put))
+                .hasMessageContaining("rpc not supported for learner");
+
+        cluster.promote(learner, through);
+        mixed.writers().include(learner);
+        return learner;
+    }
+
+    private static void assertRefusesPromotionAndSecondLearner(Cluster cluster, Member through, long id) {
+        var connection = cluster.direct(through);
+        var promote = MemberPromoteRequest.newBuilder().setID(id).build();
+        assertThatThrownBy(() -> Requests.retried(
+                        cluster, () -> connection.cluster(Requests.DEADLINE).memberPromote(promote)))
+                .hasMessageContaining("can only promote a learner member which is in sync with leader");
+        // Any URL that is not a member's peer URL will do.
+        var add = MemberAddRequest.newBuilder()
+                .addPeerURLs(through.endpoint())
+                .setIsLearner(true)
+                .build();
+        assertThatThrownBy(() -> Requests.retried(
+                        cluster, () -> connection.cluster(Requests.DEADLINE).memberAdd(add)))
+                .hasMessageContaining("too many learner members in cluster");
+    }
+
+    private static List<Long> learners(Cluster cluster, Member through) {
+        var listed = Requests.retried(
+                cluster,
+                () -> cluster.direct(through)
+                        .cluster(Requests.DEADLINE)
+                        .memberList(MemberListRequest.getDefaultInstance()));
+        return listed.getMembersList().stream()
+                .filter(member -> member.getIsLearner())
+                .map(member -> member.getID())
+                .toList();
+    }
+}

@@ -1,0 +1,230 @@
+package dev.cetera.lab.interop.mixed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.Writers;
+import dev.cetera.lab.cluster.Writers.Pace;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// A running cluster of Go and Cetera members under constant writes, with users and leases.
+///
+/// It knows which cluster version to expect, and fails if a member reports or logs another one.
+/// Confined to the test's thread.
+final class MixedCluster {
+    static final Program CETERA = Program.underTest();
+
+    /// Leaves most of two cores to the members. The deadline outlasts the pauses of a busy machine.
+    private static final Pace PACE = new Pace(3, Duration.ofMillis(10), Duration.ofSeconds(2));
+
+    private static final int WRITES_PER_STEP = 30;
+    private static final long LONG_TTL = 3600;
+
+    /// Longer than the 4 s between a leader's decisions on the cluster version.
+    private static final long SHORT_TTL = 5;
+
+    /// Matches a change of the cluster version in both log formats. The groups are the old and the new version.
+    private static final Pattern VERSION_CHANGE =
+            Pattern.compile("updated (?:the )?cluster version.*from\\W+(\\d\\.\\d)\\W+to\\W+(\\d\\.\\d)");
+
+    /// The version of a new cluster until all of its members respond.
+    private static final String PROVISIONAL = "3.0";
+
+    private final Cluster cluster;
+    private final Accounts accounts;
+    private final Writers writers;
+    private final Map<Long, ByteString> leasedKeys = new LinkedHashMap<>();
+
+    /// The length of each log when the cluster version last changed on purpose.
+    private final Map<Member, Long> logOffsets = new HashMap<>();
+
+    private String release;
+
+    private MixedCluster(Cluster cluster, String release, Writers writers) {
+        this.cluster = cluster;
+        this.release = release;
+        this.accounts = new Accounts(cluster);
+        this.writers = writers;
+    }
+
+    /// Starts the members of `cluster` as `programs`, and waits until the cluster version is `release`.
+    static MixedCluster start(Evidence evidence, Cluster cluster, String release, List<Program> programs)
+            throws IOException {
+        evidence.closing(cluster).start(programs);
+        var mixed = new MixedCluster(cluster, release, evidence.closing(Writers.start(cluster.members(), PACE, 1)));
+        mixed.awaitRelease(release);
+        mixed.accounts.add(Accounts.ROOT, cluster.member(0));
+        mixed.addUserAndLease(cluster.member(0));
+        return mixed;
+    }
+
+    static boolean isCetera(Member member) {
+        return member.program().name().equals(CETERA.name());
+    }
+
+    Cluster cluster() {
+        return cluster;
+    }
+
+    Accounts accounts() {
+        return accounts;
+    }
+
+    Writers writers() {
+        return writers;
+    }
+
+    /// Adds a user, and a key with a lease that outlasts the test.
+    void addUserAndLease(Member through) {
+        String name = "tenant" + leasedKeys.size();
+        accounts.add(name, through);
+        var key = ByteString.copyFromUtf8("leased/" + name);
+        leasedKeys.put(putWithLease(through, key, LONG_TTL), key);
+    }
+
+    private long putWithLease(Member through, ByteString key, long ttl) {
+        var connection = cluster.direct(through);
+        var grant = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
+        long lease = Requests.retried(
+                        cluster, () -> connection.lease(Requests.DEADLINE).leaseGrant(grant))
+                .getID();
+        var put = PutRequest.newBuilder().setKey(key).setLease(lease).build();
+        Requests.retried(cluster, () -> connection.kv(Requests.DEADLINE).put(put));
+        return lease;
+    }
+
+    /// Stops a member with SIGTERM and starts `next` on its directory.
+    void replace(Member member, Program next) throws Exception {
+        member.terminate();
+        restart(member, next);
+    }
+
+    /// Starts `next` on the directory of a stopped member, which has missed some writes by then.
+    void restart(Member member, Program next) throws Exception {
+        writers.awaitMore(WRITES_PER_STEP);
+        member.start(next);
+        writers.awaitMore(WRITES_PER_STEP);
+        assertRelease();
+    }
+
+    /// Makes `member` the leader, and lets it commit some writes.
+    void lead(Member member) throws Exception {
+        cluster.moveLeader(member);
+        writers.awaitMore(WRITES_PER_STEP);
+        assertRelease();
+    }
+
+    /// Waits until every voter lists `added`. A joining member exits if the one that it asks does not.
+    void awaitListed(Member added) {
+        for (Member member : cluster.others(added)) {
+            cluster.eventually(member.name() + " lists " + added.name(), () -> cluster.idOf(added, member) != 0);
+        }
+    }
+
+    /// Lets the leader expire a lease. That takes long enough for it to reconsider the cluster version.
+    void awaitLeaseExpiry() throws Exception {
+        Member leader = cluster.leader();
+        var key = ByteString.copyFromUtf8("expiring");
+        putWithLease(leader, key, SHORT_TTL);
+        var range = RangeRequest.newBuilder().setKey(key).build();
+        cluster.eventually("the lease expires", () -> {
+            writers.awaitMore(WRITES_PER_STEP);
+            return cluster.direct(leader).kv(Requests.DEADLINE).range(range).getCount() == 0;
+        });
+        assertRelease();
+    }
+
+    /// Waits until all members report the cluster version `expected`, which must then stay.
+    void awaitRelease(String expected) throws IOException {
+        release = expected;
+        for (Member member : cluster.running()) {
+            cluster.eventually(
+                    member.name() + " reports the cluster version " + expected,
+                    () -> member.get("/version").body().contains(clusterVersionField()));
+            logOffsets.put(member, member.logLength());
+        }
+    }
+
+    /// Checks that all members report the expected cluster version, and that Cetera presents its release.
+    void assertRelease() throws Exception {
+        for (Member member : cluster.running()) {
+            var version = assertThat(member.get("/version").body()).as("/version of %s", member.name());
+            version.contains(clusterVersionField());
+            if (isCetera(member)) {
+                version.contains("\"etcdserver\":\"" + release + ".");
+            }
+        }
+    }
+
+    private String clusterVersionField() {
+        return "\"etcdcluster\":\"" + release + ".0\"";
+    }
+
+    /// Checks the leases and users as `member` serves them.
+    void verifyLeasesAndUsers(Member member) {
+        leasedKeys.forEach((id, key) -> {
+            var request =
+                    LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
+            var lease = Requests.retried(
+                    cluster,
+                    () -> cluster.direct(member).lease(Requests.DEADLINE).leaseTimeToLive(request));
+            assertThat(lease.getGrantedTTL())
+                    .as("granted TTL on %s", member.name())
+                    .isEqualTo(LONG_TTL);
+            assertThat(lease.getTTL()).as("remaining TTL on %s", member.name()).isPositive();
+            assertThat(lease.getKeysList())
+                    .as("leased keys on %s", member.name())
+                    .containsExactly(key);
+        });
+        accounts.verify(member);
+    }
+
+    /// Stops the writes and checks every member: no acknowledged write is lost, HashKV agrees, leases and users are
+    /// intact, no alarm is raised, and the cluster version has not moved.
+    void verify() throws Exception {
+        writers.awaitMore(WRITES_PER_STEP);
+        writers.stop();
+        assertThat(cluster.awaitSame().history()).as("HashKV").isPresent();
+        assertRelease();
+        for (Member member : cluster.members()) {
+            writers.verify(member);
+            verifyLeasesAndUsers(member);
+            assertNoVersionChangeLogged(member);
+        }
+        assertNoAlarm();
+    }
+
+    void assertNoAlarm() {
+        var connection = cluster.direct(cluster.member(0));
+        var alarms = Requests.retried(
+                cluster, () -> connection.maintenance(Requests.DEADLINE).alarm(AlarmRequest.getDefaultInstance()));
+        assertThat(alarms.getAlarmsList()).as("alarms").isEmpty();
+    }
+
+    /// Finds a change that was undone between two checks. A restart logs earlier changes again when it replays them.
+    private void assertNoVersionChangeLogged(Member member) throws IOException {
+        var changes = VERSION_CHANGE.matcher(member.logFrom(logOffsets.getOrDefault(member, 0L)));
+        while (changes.find()) {
+            if (!changes.group(1).equals(PROVISIONAL) && !changes.group(2).equals(PROVISIONAL)) {
+                assertThat(changes.group(2))
+                        .as("%s logged: %s", member.name(), changes.group())
+                        .isEqualTo(release);
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package dev.cetera.lab.interop.mixed;
+
+import java.util.List;
+
+/// Selects what the tests of this package run, by two system properties.
+///
+/// `-Dcetera.releases=3.5,3.6` runs only the cases that start at those releases. `-Dcetera.matrix=full` runs every
+/// variant at every release.
+final class Releases {
+    static final List<String> ALL = List.of("3.4", "3.5", "3.6", "3.7");
+
+    private Releases() {}
+
+    static List<String> selected() {
+        String property = System.getProperty("cetera.releases", String.join(",", ALL));
+        List<String> selected = List.of(property.split(",", -1));
+        if (!ALL.containsAll(selected)) {
+            throw new IllegalArgumentException("-Dcetera.releases=" + property + ": expected some of " + ALL);
+        }
+        return selected;
+    }
+
+    /// Returns the selected releases among `candidates`, which may be none.
+    static List<String> selectedOf(String... candidates) {
+        return selected().stream().filter(List.of(candidates)::contains).toList();
+    }
+
+    static boolean fullMatrix() {
+        return "full".equals(System.getProperty("cetera.matrix"));
+    }
+
+    static String previous(String release) {
+        return ALL.get(ALL.indexOf(release) - 1);
+    }
+
+    static String next(String release) {
+        return ALL.get(ALL.indexOf(release) + 1);
+    }
+}

@@ -1,0 +1,165 @@
+package dev.cetera.lab.interop.mixed;
+
+import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.VerifyingWatcher;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Replaces three Go members one by one with Cetera, and back, under constant writes.
+@Tag("interop")
+class ReplacementInteropTest {
+    /// More than the 5000 entries that a leader keeps behind its snapshot, so that an empty member needs a snapshot.
+    private static final int BACKLOG = 5600;
+
+    /// The strict check would delay each change of membership until all members have been connected for 5 s.
+    private static final String[] FLAGS = {"--snapshot-count=500", "--strict-reconfig-check=false"};
+
+    private static final int JOIN_ATTEMPTS = 3;
+
+    private static final Pattern SNAPSHOT_SENDER =
+            Pattern.compile("etcd_network_snapshot_receive_success\\{From=\"([0-9a-f]+)\"} [1-9]");
+
+    enum Variant {
+        PLAIN,
+        TLS_AND_AUTH,
+        KILL
+    }
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private int joiners;
+
+    /// Every release runs the plain variant. The other two alternate, unless the full matrix is selected.
+    static List<Arguments> cases() {
+        var cases = new ArrayList<Arguments>();
+        for (String release : Releases.selected()) {
+            Variant extra = Releases.ALL.indexOf(release) % 2 == 0 ? Variant.TLS_AND_AUTH : Variant.KILL;
+            for (Variant variant : Variant.values()) {
+                if (variant == Variant.PLAIN || variant == extra || Releases.fullMatrix()) {
+                    cases.add(Arguments.of(release, variant));
+                }
+            }
+        }
+        return cases;
+    }
+
+    @ParameterizedTest(name = "{0} {1}")
+    @MethodSource("cases")
+    void goMembersAreReplacedByCeteraAndBack(String release, Variant variant) throws Exception {
+        Program go = Program.etcd(release);
+        Cluster cluster = newCluster(variant);
+        var mixed = MixedCluster.start(evidence, cluster, release, List.of(go, go, go));
+        Member first = cluster.member(0);
+        Member second = cluster.member(1);
+        Member third = cluster.member(2);
+        if (variant == Variant.TLS_AND_AUTH) {
+            mixed.accounts().enable(first);
+        }
+        cluster.direct(cluster.leader()).putAll(BACKLOG, ReplacementInteropTest::backlogPut);
+        // An open watch delays a Go member's graceful stop by 7 s.
+        var watcher = variant == Variant.KILL ? evidence.closing(VerifyingWatcher.start(cluster.members(), 0)) : null;
+
+        replace(mixed, first, CETERA, variant);
+        feedEmptyMember(mixed, second, CETERA, variant);
+        mixed.addUserAndLease(first);
+        // The leader is replaced here, and a follower before.
+        replace(mixed, second, CETERA, variant);
+        feedEmptyMember(mixed, first, go, variant);
+        mixed.verifyLeasesAndUsers(third);
+        replace(mixed, third, CETERA, variant);
+
+        mixed.awaitLeaseExpiry();
+        mixed.verifyLeasesAndUsers(second);
+        cluster.awaitSame();
+
+        mixed.lead(first);
+        replace(mixed, first, go, variant);
+        mixed.lead(first);
+        replace(mixed, second, go, variant);
+        mixed.lead(third);
+        replace(mixed, third, go, variant);
+
+        mixed.verify();
+        if (watcher != null) {
+            watcher.verify(first, mixed.writers().timeline().newestRevision());
+        }
+        if (variant != Variant.TLS_AND_AUTH) {
+            // Passwords can be checked only with auth enabled.
+            mixed.accounts().enable(first);
+            mixed.accounts().verify(first);
+        }
+    }
+
+    private Cluster newCluster(Variant variant) throws Exception {
+        if (variant != Variant.TLS_AND_AUTH) {
+            return Cluster.of(evidence.directory(), 3, FLAGS);
+        }
+        // The common name makes root the user of every request without a token.
+        var authority = new TestAuthority(evidence.directory(), "authority");
+        var signed = authority.sign("member", Wish.of(Accounts.ROOT, "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        return Cluster.encrypted(tls, evidence.directory(), 3, FLAGS);
+    }
+
+    private static PutRequest backlogPut(long number) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("backlog/" + number % 500))
+                .setValue(ByteString.copyFromUtf8("value " + number))
+                .build();
+    }
+
+    private static void replace(MixedCluster mixed, Member member, Program next, Variant variant) throws Exception {
+        if (variant == Variant.KILL) {
+            member.kill();
+            mixed.restart(member, next);
+        } else {
+            mixed.replace(member, next);
+        }
+    }
+
+    /// Lets `leader` send a snapshot to an empty member of the other kind. That member then hands its directory to the
+    /// leader's kind, and leaves. An unplanned election can change the sender, and then another member joins.
+    private void feedEmptyMember(MixedCluster mixed, Member leader, Program kind, Variant variant) throws Exception {
+        Cluster cluster = mixed.cluster();
+        String leaderId = Long.toHexString(Requests.retried(cluster, () -> cluster.idOf(leader, leader)));
+        var senders = new ArrayList<String>();
+        for (int attempt = 0; attempt < JOIN_ATTEMPTS && !senders.contains(leaderId); attempt++) {
+            mixed.lead(leader);
+            Member joiner = cluster.add("joiner" + ++joiners, leader);
+            mixed.awaitListed(joiner);
+            mixed.restart(joiner, kind);
+            cluster.eventually(
+                    joiner.name() + " has received a snapshot",
+                    () -> senders.addAll(SNAPSHOT_SENDER
+                            .matcher(joiner.get("/metrics").body())
+                            .results()
+                            .map(match -> match.group(1))
+                            .toList()));
+            cluster.awaitSame();
+            mixed.verifyLeasesAndUsers(joiner);
+            replace(mixed, joiner, leader.program(), variant);
+            cluster.awaitSame();
+            cluster.remove(joiner, leader);
+            joiner.kill();
+        }
+        assertThat(senders).as("senders of snapshots").contains(leaderId);
+    }
+}

@@ -1,0 +1,38 @@
+package dev.cetera.lab.interop.mixed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Runs client programs that must succeed. Each of them has its own timeout.
+final class Tools {
+    private Tools() {}
+
+    /// Runs etcdctl 3.7 against `member`, and returns its output.
+    static String etcdctl(Member member, String... arguments) throws IOException, InterruptedException {
+        var command = new ArrayList<>(List.of(
+                ReferencePrograms.path("etcdctl-3.7", "etcdctl").toString(),
+                "--endpoints=" + member.endpoint(),
+                "--command-timeout=30s",
+                "--dial-timeout=30s"));
+        command.addAll(List.of(arguments));
+        return run(command);
+    }
+
+    /// Returns the standard output and the standard error of `command`.
+    static String run(List<String> command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try (var out = process.getInputStream()) {
+            String output = new String(out.readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(process.waitFor())
+                    .as("exit code of %s; output:%n%s", command, output)
+                    .isZero();
+            return output;
+        }
+    }
+}
