@@ -125,11 +125,11 @@ class TlsTest {
             Await.await("the reasons", SOON, () -> {
                 var thrown = catchThrowable(call);
                 assertThat(thrown).isInstanceOf(DeadlineException.class).hasMessage("context deadline exceeded");
-                last.set(assertThat(thrown)
+                last.set(String.valueOf(assertThat(thrown)
                         .cause()
                         .isInstanceOf(ConnectionException.class)
                         .actual()
-                        .getMessage());
+                        .getMessage()));
                 return Stream.of(patterns)
                         .allMatch(each ->
                                 Pattern.compile(each).matcher(last.get()).find());

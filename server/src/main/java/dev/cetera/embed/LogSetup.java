@@ -16,6 +16,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -76,7 +77,7 @@ final class LogSetup {
                             Duration.ofDays(rotation.days()),
                             rotation.backups(),
                             rotation.compress()),
-                    rotation.localTime() ? Clock.systemDefaultZone() : Clock.systemUTC(),
+                    rotation.localTime() ? Clock.system(ZoneId.systemDefault()) : Clock.systemUTC(),
                     cleanup -> Thread.ofVirtual().name("log-cleanup").start(cleanup));
         } catch (IOException | InvalidPathException failed) {
             throw new IOException("--log-outputs: cannot open " + name + ": " + failed.getMessage(), failed);

@@ -18,6 +18,8 @@ public final class LearnerMetrics {
                 "etcd_server_learner_promote_successes", "Learners promoted while this member was the leader.");
     }
 
+    /// Counts a failed promotion.
+    ///
     /// @param reason one of a fixed set of error texts
     public void promotionFailed(String reason) {
         failures.computeIfAbsent(

@@ -17,6 +17,8 @@ public final class PortReservation implements Closeable {
         this.socket = socket;
     }
 
+    /// Reserves an address.
+    ///
     /// @throws IOException if a server could not listen on the address
     public static PortReservation of(InetSocketAddress address) throws IOException {
         if (address.isUnresolved()) {

@@ -145,7 +145,8 @@ final class ListenerSettingsTest {
     }
 
     private static String shared(ServerSocketChannel socket) throws IOException {
-        socket.setOption(StandardSocketOptions.SO_REUSEPORT, true).bind(new InetSocketAddress("127.0.0.1", 0));
+        socket.setOption(StandardSocketOptions.SO_REUSEPORT, true)
+                .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         return "http://127.0.0.1:" + socket.socket().getLocalPort();
     }
 

@@ -3,6 +3,7 @@ package dev.cetera.apply;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.MemberRows;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
@@ -45,13 +46,35 @@ public final class StoredCluster {
     /// Null unless a downgrade is enabled.
     public @Nullable Version downgradeTarget() throws IOException {
         var row = get(Bucket.CLUSTER, MemberRows.DOWNGRADE_KEY.getBytes(UTF_8));
-        return row == null ? null : MemberRows.readDowngradeTarget(row);
+        try {
+            return row == null ? null : MemberRows.readDowngradeTarget(row);
+        } catch (V2FormatException damaged) {
+            throw file.corrupt(String.valueOf(damaged.getMessage()));
+        }
     }
 
     /// The contents of the member buckets.
     ///
-    /// @throws V2FormatException if a row cannot be decoded
+    /// @throws dev.cetera.disk.CorruptionException if a row cannot be decoded
     public Membership membership() throws IOException {
+        try {
+            return readMembership();
+        } catch (V2FormatException damaged) {
+            throw file.corrupt(String.valueOf(damaged.getMessage()));
+        }
+    }
+
+    /// Whether a member's row has client URLs; false if there is no readable row.
+    public boolean hasPublished(long memberId) throws IOException {
+        var row = get(Bucket.MEMBERS, MemberId.text(memberId).getBytes(UTF_8));
+        try {
+            return row != null && !MemberRows.readMember(row).clientUrls().isEmpty();
+        } catch (V2FormatException rewrittenOrRefusedLater) {
+            return false;
+        }
+    }
+
+    private Membership readMembership() throws IOException {
         var members = new ArrayList<Member>();
         var cursor = file.cursor(Bucket.MEMBERS);
         for (var more = cursor.first(); more; more = cursor.next()) {

@@ -87,7 +87,8 @@ public final class Snapshot implements Closeable {
         return compaction(MetaKey.SCHEDULED_COMPACTION) > compaction(MetaKey.FINISHED_COMPACTION);
     }
 
-    private CorruptionException corrupt(String what) {
+    /// Returns an exception that names this file.
+    public CorruptionException corrupt(String what) {
         return new CorruptionException(tx.path(), -1, what);
     }
 

@@ -50,7 +50,7 @@ final class LongResponsesTest {
 
     /// Beside the few that every answer may have; a message is there twice.
     private static ResponseMemoryBudget roomFor(int keyValues) {
-        return new ResponseMemoryBudget(2L * (keyValues * BYTES + ResponseMemoryBudget.FREE_BYTES));
+        return new ResponseMemoryBudget(2 * ((long) keyValues * BYTES + ResponseMemoryBudget.FREE_BYTES));
     }
 
     private Outcome<TxnResponse> txn(TxnRequest.Builder request, int keyValues) throws IOException {

@@ -43,6 +43,7 @@ final class RealDisk implements Disk {
     }
 
     @Override
+    @SuppressWarnings("StreamResourceLeak") // the stream passes through restarting() and is closed below
     public List<String> list(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             throw new NoSuchFileException(directory.toString());

@@ -303,7 +303,7 @@ public final class Session implements AutoCloseable {
         return call(method, request, RetryPolicy.IF_NOT_SENT, timeout(), ExitCode.ERROR);
     }
 
-    /// @param timeout null for none
+    /// Uses the given timeout, or none if it is null.
     /// @param ifFails how the program ends if it fails
     public <Q, A> A call(
             MethodDescriptor<Q, A> method,

@@ -30,7 +30,8 @@ final class ApiServer implements AutoCloseable {
     /// Starts it.
     ///
     /// @param signed the certificate for its own port and for the store
-    ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store) throws IOException, GeneralSecurityException {
+    ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store)
+            throws IOException, GeneralSecurityException {
         int port;
         try (var free = Ports.hold()) {
             port = free.getLocalPort();
@@ -40,7 +41,8 @@ final class ApiServer implements AutoCloseable {
         http = HttpClient.newBuilder().sslContext(trusting(authority)).build();
         var tokens = Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,1,system:masters\n");
         process = new ProcessBuilder(
-                        ReferencePrograms.path("kubernetes-server", "kube-apiserver").toString(),
+                        ReferencePrograms.path("kubernetes-server", "kube-apiserver")
+                                .toString(),
                         "--etcd-servers=" + store,
                         "--etcd-cafile=" + authority.file(),
                         "--etcd-certfile=" + signed.certificate(),
@@ -73,28 +75,38 @@ final class ApiServer implements AutoCloseable {
     }
 
     void awaitReady() throws IOException {
-        Await.await("kube-apiserver is ready", Duration.ofMinutes(3), () -> !process.isAlive() || get("/readyz").equals("ok"));
+        Await.await(
+                "kube-apiserver is ready",
+                Duration.ofMinutes(3),
+                () -> !process.isAlive() || get("/readyz").equals("ok"));
         if (!process.isAlive()) {
             throw new AssertionError("kube-apiserver ended:\n" + Files.readString(log));
         }
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(url + path)).header("Authorization", "Bearer " + TOKEN).timeout(Duration.ofSeconds(30));
+        return HttpRequest.newBuilder(URI.create(url + path))
+                .header("Authorization", "Bearer " + TOKEN)
+                .timeout(Duration.ofSeconds(30));
     }
 
     String get(String path) throws IOException, InterruptedException {
-        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofString()).body();
+        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofString())
+                .body();
     }
 
     Stream<String> watch(String path) throws IOException, InterruptedException {
-        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofLines()).body();
+        return http.send(request(path).build(), HttpResponse.BodyHandlers.ofLines())
+                .body();
     }
 
     /// Returns the HTTP status.
     int post(String path, String json) throws IOException, InterruptedException {
-        var request = request(path).header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(json));
-        return http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+        var request = request(path)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json));
+        return http.send(request.build(), HttpResponse.BodyHandlers.discarding())
+                .statusCode();
     }
 
     String log() throws IOException {

@@ -35,9 +35,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// One data directory, several programs: what one leaves the next one goes on with.
-///
-/// A real etcd 3.4 raises the cluster's version to 3.4 as soon as it leads, and closes the way back: what ours
-/// goes on with here was left by itself, or by etcd 3.2 and 3.3.
 @Tag("interop")
 class HandOverInteropTest {
     private static final int PUTS = 30_000;
@@ -149,7 +146,7 @@ class HandOverInteropTest {
     }
 
     @Test
-    void whatARealEtcdHasRaisedToItsVersionIsRefusedAndLeftAlone() throws Exception {
+    void whatARealEtcdHasRaisedToItsVersionIsServedAtThatVersion() throws Exception {
         Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
         member.start(Program.etcd());
         HashKVResponse before;
@@ -159,11 +156,12 @@ class HandOverInteropTest {
         }
         member.kill();
 
-        refusesToStart(member);
-        assertThat(Files.readString(member.log()))
-                .containsPattern(
-                        "cluster cannot be downgraded \\(current version: 3\\.3\\.\\d+ is lower than determined"
-                                + " cluster version: 3\\.4\\)\\.");
+        member.start(Program.underTest());
+        assertThat(member.get("/version").body()).isEqualTo("{\"etcdserver\":\"3.4.45\",\"etcdcluster\":\"3.4.0\"}");
+        try (var rawConnection = new RawConnection(member)) {
+            assertSame(rawConnection.hash(), before);
+        }
+        member.kill();
 
         member.start(Program.etcd());
         try (var rawConnection = new RawConnection(member)) {

@@ -1,6 +1,7 @@
 package dev.cetera.lab.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
@@ -8,8 +9,6 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Wish;
-import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -47,7 +46,9 @@ class KubernetesInteropTest {
             assertThat(create(api, "object-" + i)).isEqualTo(201);
         }
 
-        try (var events = api.watch(CONFIG_MAPS + "?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&timeoutSeconds=30")) {
+        try (var events = api.watch(
+                CONFIG_MAPS
+                        + "?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&timeoutSeconds=30")) {
             var initial = events.limit(OBJECTS + 1).toList();
             assertThat(initial.subList(0, OBJECTS)).allMatch(event -> event.startsWith("{\"type\":\"ADDED\""));
             assertThat(initial.getLast()).contains("k8s.io/initial-events-end");
@@ -57,7 +58,9 @@ class KubernetesInteropTest {
         for (int i = 0; i < 10; i++) {
             assertThat(api.get(CONFIG_MAPS)).contains("object-" + (OBJECTS - 1));
         }
-        assertThat(sentBytes(first) - sent).as("bytes that ten consistent lists read from the store").isLessThan(OBJECTS * OBJECT_BYTES);
+        assertThat(sentBytes(first) - sent)
+                .as("bytes that ten consistent lists read from the store")
+                .isLessThan(OBJECTS * OBJECT_BYTES);
 
         var second = cluster.addLearner("second", first);
         second.launch(Program.underTest());
@@ -69,19 +72,27 @@ class KubernetesInteropTest {
 
         // The gRPC client logs a warning for every connection that the API server itself closes while it starts.
         assertThat(api.log().lines())
-                .filteredOn(line -> line.matches("[WEF]\\d{4} .*|\\{\"level\":\"(warn|error).*") || line.contains("RequestWatchProgress"))
+                .filteredOn(line -> line.matches("[WEF]\\d{4} .*|\\{\"level\":\"(warn|error).*")
+                        || line.contains("RequestWatchProgress"))
                 .filteredOn(line -> !line.contains("operation was canceled") && !line.contains("context canceled"))
-.filteredOn(line -> !line.contains("Skipping API"))
+                .filteredOn(line -> !line.contains("Skipping API"))
                 .noneMatch(line -> line.matches("(?i).*(etcd|storage|cacher|grpc|RequestWatchProgress).*"));
     }
 
     private static int create(ApiServer api, String name) throws Exception {
-        return api.post(CONFIG_MAPS, "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"v\":\"" + "x".repeat(OBJECT_BYTES) + "\"}}");
+        return api.post(
+                CONFIG_MAPS,
+                "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"v\":\"" + "x".repeat(OBJECT_BYTES) + "\"}}");
     }
 
     private static double sentBytes(Member member) throws Exception {
         var name = "etcd_network_client_grpc_sent_bytes_total ";
-        var line = member.get("/metrics").body().lines().filter(each -> each.startsWith(name)).findFirst().orElseThrow();
+        var line = member.get("/metrics")
+                .body()
+                .lines()
+                .filter(each -> each.startsWith(name))
+                .findFirst()
+                .orElseThrow();
         return Double.parseDouble(line.substring(name.length()));
     }
 }

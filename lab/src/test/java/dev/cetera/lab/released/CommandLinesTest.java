@@ -93,7 +93,9 @@ class CommandLinesTest {
             if (lines.contains("key " + key + " []string")) {
                 // A key that has become a list may still accept a single string.
                 Files.writeString(file, Files.readString(file).replace(": {}", ": one"));
-                if (!EXPECTED_TYPE.matcher(parse(Map.of(), "--config-file=" + file)).find()) {
+                if (!EXPECTED_TYPE
+                        .matcher(parse(Map.of(), "--config-file=" + file))
+                        .find()) {
                     lines.add("key " + key + " string");
                 }
             }

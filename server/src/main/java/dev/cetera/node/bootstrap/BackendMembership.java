@@ -13,6 +13,7 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
@@ -31,7 +32,10 @@ final class BackendMembership {
     private final Set<Long> addedLearners = new HashSet<>();
     private final Set<Long> removed = new HashSet<>();
 
-    private BackendMembership(ConfState snapshot) {
+    private final Path file;
+
+    private BackendMembership(ConfState snapshot, Path file) {
+        this.file = file;
         this.snapshot = snapshot;
     }
 
@@ -39,11 +43,11 @@ final class BackendMembership {
     ///
     /// @param stored the member buckets, as of `index`
     /// @throws StartException if the records disagree
-    static Membership verify(Membership stored, long index, RecoveredState log) throws IOException {
+    static Membership verify(Membership stored, long index, RecoveredState log, Path file) throws IOException {
         if (ForceNewCluster.lastIndex(log) < index) {
             return stored; // the WAL lacks entries that may explain any difference
         }
-        var check = new BackendMembership(log.snapshot().conf());
+        var check = new BackendMembership(log.snapshot().conf(), file);
         for (var entry : log.entries()) {
             if (entry.index() <= index && entry.type() == EntryType.CONF_CHANGE) {
                 check.note(entry);
@@ -104,8 +108,9 @@ final class BackendMembership {
         return member;
     }
 
-    private static StartException disagree(long id, String how) {
-        return new StartException("the membership records disagree: member " + MemberId.text(id) + " " + how
-                + "; remove that member from the cluster with etcd, or replace this member with an empty one");
+    private StartException disagree(long id, String how) {
+        return new StartException(
+                "the membership records disagree: member " + MemberId.text(id) + " " + how + " (" + file + ")"
+                        + "; remove that member from the cluster with etcd, or replace this member with an empty one");
     }
 }

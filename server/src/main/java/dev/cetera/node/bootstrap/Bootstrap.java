@@ -1,6 +1,7 @@
 package dev.cetera.node.bootstrap;
 
 import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.IncompatibleVersionException;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.apply.StoredCluster;
 import dev.cetera.auth.CredentialProviders;
@@ -103,6 +104,8 @@ public final class Bootstrap {
         this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
     }
 
+    /// Opens the data directory, and creates it for a new member.
+    ///
     /// @throws StartException when the directory or the flags don't allow it
     /// @throws IOException    when the disk fails or a file is damaged
     public static Result open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
@@ -306,8 +309,12 @@ public final class Bootstrap {
         try (var file = backend.snapshot()) {
             var stored = new StoredCluster(file);
             var version = stored.version();
-            if (version != null) {
-                StateMachine.requireServable(version, Releases.NEWEST);
+            try {
+                if (version != null) {
+                    StateMachine.requireServable(version, Releases.NEWEST);
+                }
+            } catch (IncompatibleVersionException tooNew) {
+                throw new StartException(tooNew.getMessage() + " (" + backend.path() + ")", tooNew);
             }
             var storage = stored.storageVersion();
             if (storage != null && VersionPolicy.isTooNew(storage, Releases.NEWEST)) {
@@ -333,7 +340,8 @@ public final class Bootstrap {
                     index > 0 && ofSnapshot.version() == null && log.snapshot().index() == index;
             membership = restored
                     ? ofSnapshot.withVersion(stored.version())
-                    : BackendMembership.verify(stored.membership(), index, log);
+                    : BackendMembership.verify(
+                            stored.membership(), index, log, machine.backend().path());
         }
         machine.loadMembership(membership);
         var meta = new SnapshotMeta(log.snapshot().index(), log.snapshot().term(), membership.confState());

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.apply.StoredCluster;
-import dev.cetera.cluster.MemberId;
-import dev.cetera.cluster.MemberRows;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
@@ -14,7 +12,6 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
-import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Snapshot;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -134,8 +131,9 @@ public final class StartRelease {
     }
 
     private static boolean hasPublished(long memberId, Backend backend) throws IOException {
-        var row = backend.get(Bucket.MEMBERS, MemberId.text(memberId).getBytes(UTF_8));
-        return row != null && !MemberRows.readMember(row).clientUrls().isEmpty();
+        try (var stored = backend.snapshot()) {
+            return new StoredCluster(stored).hasPublished(memberId);
+        }
     }
 
     private Version recorded() throws IOException {

@@ -40,7 +40,7 @@ public final class TimeoutClassifier {
         elected = new Elected(nowNanos);
     }
 
-    /// @param startedNanos when the request came
+    /// Returns the error for a request that began at `startedNanos` and has timed out.
     public Refusal why(long startedNanos) {
         var own = elected;
         if (own != null && startedNanos - own.nanos() < 0 && startedNanos - (own.nanos() - 2 * electionNanos) > 0) {

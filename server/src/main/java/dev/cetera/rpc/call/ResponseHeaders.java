@@ -5,6 +5,8 @@ import dev.cetera.node.Node;
 
 /// Builds response headers, which identify the responding member and the revision. Thread-safe.
 public record ResponseHeaders(Node node) {
+    /// Creates a header.
+    ///
     /// @param revision of the operation; 0 stands for the store's current one
     public ResponseHeader at(long revision) {
         return ResponseHeader.newBuilder()

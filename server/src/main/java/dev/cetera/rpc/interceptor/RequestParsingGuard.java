@@ -26,7 +26,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
         this.limit = limit;
     }
 
-    /// @param limit largest request in bytes
+    /// Wraps a service whose requests may have at most `limit` bytes.
     public static ServerServiceDefinition service(ServerServiceDefinition generated, int limit) {
         return ServerInterceptors.intercept(
                 ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(limit));
