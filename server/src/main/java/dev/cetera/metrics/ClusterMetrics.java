@@ -65,6 +65,8 @@ public final class ClusterMetrics {
                 .increment();
     }
 
+    /// Reports a feature gate.
+    ///
     /// @param stage `ALPHA` or `BETA`
     public void featureGate(String name, String stage, boolean enabled) {
         registry.gauge(

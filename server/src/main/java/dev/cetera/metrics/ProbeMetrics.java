@@ -14,6 +14,8 @@ public final class ProbeMetrics {
         this.registry = registry;
     }
 
+    /// Records the result of one check.
+    ///
     /// @param type `livez` or `readyz`
     public void checked(String type, String name, boolean passed) {
         var status = passed ? "success" : "error";

@@ -64,9 +64,10 @@ public record StorageVersionMigration(Backend backend, Version target) {
         }
         // Only the request of etcd's own tests needs a release above 3.5.
         for (var payload : VersionPolicy.isUpgrade(target, current) ? log.payloads() : List.<EntryPayload>of()) {
-            if (payload instanceof EntryPayload.V3(var request)
-                    && Version.parse(request.getDowngradeVersionTest().getVer()) instanceof Version needed
-                    && VersionPolicy.isUpgrade(target, needed)) {
+            var needed = payload instanceof EntryPayload.V3(var request)
+                    ? Version.parse(request.getDowngradeVersionTest().getVer())
+                    : null;
+            if (needed != null && VersionPolicy.isUpgrade(target, needed)) {
                 return Optional.of("cannot downgrade storage, WAL contains newer entries, as the target version ("
                         + target + ") is lower than the version (" + needed + ") detected from WAL logs");
             }
