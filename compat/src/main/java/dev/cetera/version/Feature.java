@@ -127,6 +127,9 @@ public enum Feature {
     /// `auto-compaction-mode` defaults to `periodic` in a configuration file too.
     PERIODIC_COMPACTION_BY_DEFAULT(since("3.6.0")),
 
+    /// Failures of the peer transport, such as a peer that stops, are logged as warnings instead of errors.
+    PEER_FAILURES_ARE_WARNINGS(since("3.5.0")),
+
     /// The log says `saved snapshot to disk` instead of `saved snapshot`.
     SAVED_TO_DISK_MESSAGE(since("3.6.0")),
 

@@ -6,12 +6,15 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// A logger that writes a repeated line once, and then once a second with its repeat count. Guarded by itself.
 final class MergeLogger {
@@ -22,6 +25,7 @@ final class MergeLogger {
 
     private final Log log;
     private final TimeSource time;
+    private final Supplier<Version> release;
 
     @GuardedBy("this")
     private final Map<Line, Repeats> lines = new HashMap<>();
@@ -37,13 +41,15 @@ final class MergeLogger {
         }
     }
 
-    MergeLogger(String etcdPackage, TimeSource time) {
+    MergeLogger(String etcdPackage, TimeSource time, Supplier<Version> release) {
+        this.release = release;
         this.log = Log.of(etcdPackage);
         this.time = time;
     }
 
+    /// Logs an error, or a warning at the releases where etcd does.
     void error(String text) {
-        log.error(text);
+        log.log(Feature.PEER_FAILURES_ARE_WARNINGS.in(release.get()) ? LogLevel.WARNING : LogLevel.ERROR, text, null);
     }
 
     void warning(String text) {
@@ -86,7 +92,7 @@ final class MergeLogger {
 
     private void write(LogLevel level, String text) {
         switch (level) {
-            case ERROR -> log.error(text);
+            case ERROR -> error(text);
             case INFO -> log.info(text);
             default -> log.warning(text);
         }

@@ -75,8 +75,8 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         this.options = options;
         this.meters = meters;
         this.time = time;
-        log = new MergeLogger("rafthttp", time);
-        serverLog = new MergeLogger("etcdserver", time);
+        log = new MergeLogger("rafthttp", time, options.release());
+        serverLog = new MergeLogger("etcdserver", time, options.release());
         files = Executors.newCachedThreadPool(new DefaultThreadFactory("peer-file", true));
         context = new HandlerContext(this);
     }

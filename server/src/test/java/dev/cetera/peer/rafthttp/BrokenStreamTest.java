@@ -11,6 +11,7 @@ import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.raft.Message;
 import dev.cetera.raftpb.MessageCodec;
 import dev.cetera.tls.ClientTls;
+import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -174,7 +175,7 @@ final class BrokenStreamTest {
         var dialer = new Dialer(
                 eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), _ -> addresses, Runnable::run);
         var time = TimeSource.system();
-        var log = new MergeLogger("rafthttp", time);
+        var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
         var around = new PeerContext(
                 one.inbound,
                 PeerOptions.of(List.of(one.url()), TimeUnit.SECONDS.toNanos(1)),

@@ -2,10 +2,13 @@ package dev.cetera.peer.rafthttp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.logs.LogLevel;
 import dev.cetera.loop.TimeSource;
+import dev.cetera.version.Releases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.Handler;
+import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -29,6 +32,19 @@ final class MergeLoggerTest {
     }
 
     @Test
+    void errorsAreWarningsAtLaterReleases() {
+        var logger = Logger.getLogger(NAME + "-levels");
+        List<Level> levels = new ArrayList<>();
+        logger.setFilter(record -> !levels.add(record.getLevel()));
+        for (var release : List.of(Releases.DEFAULT, Releases.NEWEST)) {
+            var log = new MergeLogger(logger.getName(), new Clock(), () -> release);
+            log.error("failed to read");
+            log.merged(LogLevel.ERROR, "failed to find member");
+        }
+        assertThat(levels).containsExactly(Level.SEVERE, Level.SEVERE, Level.WARNING, Level.WARNING);
+    }
+
+    @Test
     void aLineThatComesAgainIsCounted() {
         List<String> lines = new ArrayList<>();
         LOGGER.setUseParentHandlers(false);
@@ -45,7 +61,7 @@ final class MergeLoggerTest {
             public void close() {}
         });
         var clock = new Clock();
-        var log = new MergeLogger(NAME, clock);
+        var log = new MergeLogger(NAME, clock, () -> Releases.DEFAULT);
         for (int i = 0; i < 5; i++) {
             log.merged("full");
         }
