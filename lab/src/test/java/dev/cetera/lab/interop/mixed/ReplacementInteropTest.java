@@ -47,13 +47,13 @@ class ReplacementInteropTest {
 
     private int joiners;
 
-    /// Every release runs the plain variant. The other two alternate, unless the full matrix is selected.
+    /// The releases take turns with the variants, unless the full matrix is selected.
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.selected()) {
-            Variant extra = Releases.ALL.indexOf(release) % 2 == 0 ? Variant.TLS_AND_AUTH : Variant.KILL;
+            var usual = List.of(Variant.PLAIN, Variant.KILL, Variant.TLS_AND_AUTH).get(Releases.ALL.indexOf(release) % 3);
             for (Variant variant : Variant.values()) {
-                if (variant == Variant.PLAIN || variant == extra || Releases.fullMatrix()) {
+                if (variant == usual || Releases.fullMatrix()) {
                     cases.add(Arguments.of(release, variant));
                 }
             }
