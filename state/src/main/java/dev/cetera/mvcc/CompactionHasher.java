@@ -17,6 +17,8 @@ final class CompactionHasher {
 
     private byte[] lastKey = {};
     private boolean anyLives;
+    /// Whether a record was left out that etcd hashes if its compaction keeps no record.
+    private boolean anyOmitted;
 
     /// @param previous the revision of the previous compaction; -1 for none
     CompactionHasher(long revision, long previous, CompactionHashes results) {
@@ -38,13 +40,17 @@ final class CompactionHasher {
         if (stays || Revision.mainOf(revisionKey) > previous) {
             crc.update(revisionKey);
             crc.update(record.asByteBuffer());
+        } else if (Revision.mainOf(revisionKey) != previous || !Revision.isTombstone(revisionKey)) {
+            anyOmitted = true;
         }
     }
 
-    /// Publishes the hash, unless it is [ambiguous][KvHash#ambiguous].
+    /// Publishes the hash. An [ambiguous][KvHash#ambiguous] one is published only if no record was omitted, because
+    /// then every etcd release computes the same during its compaction.
     void finish() {
-        if (anyLives || previous <= 0) {
-            results.add(new KvHash((int) crc.getValue(), revision, previous));
+        boolean ambiguous = !anyLives && previous > 0;
+        if (!ambiguous || !anyOmitted) {
+            results.add(new KvHash((int) crc.getValue(), revision, previous, ambiguous));
         }
     }
 }

@@ -19,9 +19,11 @@ public final class CompactionHashes {
         return byRevision.get(revision);
     }
 
-    /// Returns the hashes of the compactions after a revision, newest first.
+    /// Returns the hashes of the compactions after a revision, newest first, without the ambiguous ones.
     public synchronized List<KvHash> after(long revision) {
-        return List.copyOf(byRevision.tailMap(revision, false).descendingMap().values());
+        return byRevision.tailMap(revision, false).descendingMap().values().stream()
+                .filter(hash -> !hash.ambiguous())
+                .toList();
     }
 
     synchronized void add(KvHash hash) {

@@ -1,0 +1,45 @@
+package dev.cetera.mvcc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.Revision;
+import java.lang.foreign.MemorySegment;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/// A compaction at revision 5 that follows one at revision 3 and leaves no live key.
+final class CompactionHasherTest {
+    private static final byte[] RECORD = {1, 2, 3};
+
+    private final CompactionHashes results = new CompactionHashes();
+
+    private void compactStartingWith(byte[] firstKey) {
+        var hasher = new CompactionHasher(5, 3, results);
+        hasher.add(firstKey, MemorySegment.ofArray(RECORD), false);
+        hasher.add(Revision.putKey(4, 0), MemorySegment.ofArray(RECORD), false);
+        hasher.add(Revision.tombstoneKey(5, 0), MemorySegment.ofArray(RECORD), true);
+        hasher.finish();
+    }
+
+    @Test
+    void aHashThatAllReleasesAgreeOnIsServedButNotCompared() {
+        compactStartingWith(Revision.tombstoneKey(3, 0));
+
+        var crc = new CRC32C();
+        crc.update(Bucket.KEY.bytes());
+        crc.update(Revision.putKey(4, 0));
+        crc.update(RECORD);
+        crc.update(Revision.tombstoneKey(5, 0));
+        crc.update(RECORD);
+        assertThat(results.at(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
+        assertThat(results.after(0)).isEmpty();
+    }
+
+    @Test
+    void aHashThatDependsOnTheReleaseIsNotServed() {
+        compactStartingWith(Revision.putKey(3, 0));
+
+        assertThat(results.at(5)).isNull();
+    }
+}
