@@ -59,6 +59,9 @@ public final class AccessRules {
         record Granted(String role, Permission permission) implements Fact {}
 
         record Password(String user, String password) implements Fact {}
+
+        /// From etcd 3.4, a user added with `no_password` cannot log in, even after a password change.
+        record NoPassword(String user) implements Fact {}
     }
 
     /// Made it so, or made it otherwise, at some time in between; [Operation#NEVER] when that is not known.
@@ -147,6 +150,8 @@ public final class AccessRules {
                 changes(new Fact.Password(add.getName(), add.getPassword()))
                         .on()
                         .add(change(operation));
+            case AuthUserAddRequest add ->
+                changes(new Fact.NoPassword(add.getName())).on().add(change(operation));
             case AuthUserChangePasswordRequest other ->
                 changes(new Fact.Password(other.getName(), other.getPassword()))
                         .on()
@@ -172,6 +177,7 @@ public final class AccessRules {
                     case Fact.Enabled(), Fact.Granted _ -> false;
                     case Fact.Member one -> one.user().equals(delete.getName());
                     case Fact.Password one -> one.user().equals(delete.getName());
+                    case Fact.NoPassword one -> one.user().equals(delete.getName());
                 });
             case AuthUserChangePasswordRequest other ->
                 lose(
@@ -181,7 +187,7 @@ public final class AccessRules {
                                 && !password.equals(other.getPassword()));
             case AuthRoleDeleteRequest delete ->
                 lose(operation, fact -> switch (fact) {
-                    case Fact.Enabled(), Fact.Password _ -> false;
+                    case Fact.Enabled(), Fact.Password _, Fact.NoPassword _ -> false;
                     case Fact.Member one -> one.role().equals(delete.getRole());
                     case Fact.Granted one -> one.role().equals(delete.getRole());
                 });
@@ -265,8 +271,9 @@ public final class AccessRules {
             throw new Violation(NAME, Transcript.line(operation) + ": that is not the password", history);
         }
         if (operation.outcome() instanceof Outcome.Refused(var _, var text)
-                && text.equals(Refusal.AUTH_FAILED.text())
-                && password.holds(change(operation))) {
+                && (text.equals(Refusal.AUTH_FAILED.text()) || text.equals(Refusal.NO_PASSWORD_USER.text()))
+                && password.holds(change(operation))
+                && !changes(new Fact.NoPassword(login.getName())).mayHold(change(operation))) {
             throw new Violation(NAME, Transcript.line(operation) + ": that is the password", history);
         }
     }

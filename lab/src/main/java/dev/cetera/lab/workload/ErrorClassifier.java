@@ -67,6 +67,7 @@ final class ErrorClassifier {
         NOTHING_DONE.put(Refusal.AUTH_STORE_REVISION_OLD, Reason.EITHER);
         NOTHING_DONE.put(Refusal.AUTH_NOT_ENABLED, Reason.EITHER);
         NOTHING_DONE.put(Refusal.AUTH_FAILED, Reason.EITHER);
+        NOTHING_DONE.put(Refusal.NO_PASSWORD_USER, Reason.EITHER);
         // What maintenance says for the like before it does anything.
         NOTHING_DONE.put(Refusal.RAW_USER_EMPTY, Reason.NOT_PROPOSED);
         NOTHING_DONE.put(Refusal.RAW_PERMISSION_DENIED, Reason.NOT_PROPOSED);

@@ -51,7 +51,8 @@ class ReplacementInteropTest {
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.selected()) {
-            var usual = List.of(Variant.PLAIN, Variant.KILL, Variant.TLS_AND_AUTH).get(Releases.ALL.indexOf(release) % 3);
+            var usual =
+                    List.of(Variant.PLAIN, Variant.KILL, Variant.TLS_AND_AUTH).get(Releases.ALL.indexOf(release) % 3);
             for (Variant variant : Variant.values()) {
                 if (variant == usual || Releases.fullMatrix()) {
                     cases.add(Arguments.of(release, variant));
