@@ -1,8 +1,8 @@
 package dev.cetera.lab.mutation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import java.io.IOException;
@@ -64,10 +64,11 @@ class MutationsTest {
     @Test
     @Tag("long")
     void everyMutationCompiles() {
-        Mutations.all().parallelStream()
-                .forEach(mutation -> assertThatCode(() -> Mutant.of(mutation.edits()))
-                        .as(mutation.name())
-                        .doesNotThrowAnyException());
+        var failures = Mutations.all().parallelStream()
+                .flatMap(mutation -> Stream.ofNullable(catchThrowable(() -> Mutant.of(mutation.edits())))
+                        .map(failure -> mutation.name() + ": " + failure.getMessage()))
+                .toList();
+        assertThat(failures).isEmpty();
     }
 
     /// The whole list takes longer: `bin/lab mutations`.
