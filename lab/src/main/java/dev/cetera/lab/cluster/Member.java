@@ -338,7 +338,8 @@ public final class Member implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         Process last = process;
-        if (last != null) {
+        // onExit() waits by process ID, which another process may have received since this one ended.
+        if (last != null && last.isAlive()) {
             last.destroyForcibly().onExit().join();
         }
         for (ServerSocket port : held) {
