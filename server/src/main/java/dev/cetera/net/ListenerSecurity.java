@@ -17,7 +17,7 @@ public record ListenerSecurity(@Nullable ServerTls tls, Clear clear) {
     /// In the clear only.
     public static final ListenerSecurity NONE = new ListenerSecurity(null, Clear.SERVED);
 
-    /// Whoever may come in by one of the two.
+    /// Combines two settings: serves TLS if either has it, and plaintext if either allows it.
     public ListenerSecurity and(ListenerSecurity other) {
         return new ListenerSecurity(
                 tls != null ? tls : other.tls,

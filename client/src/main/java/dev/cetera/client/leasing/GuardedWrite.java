@@ -174,7 +174,7 @@ final class GuardedWrite<T extends OpResponse> {
         own.forEach((key, entry) -> {
             var leasingKey = there.get(key);
             if (leasingKey == null || leasingKey.createRevision() != entry.since()) {
-                session.cache().forget(key, entry.since()); // somebody has deleted what was ours
+                session.cache().forget(key, entry.since()); // another client deleted our leasing key
             }
         });
         session.cache().notWritten(own);

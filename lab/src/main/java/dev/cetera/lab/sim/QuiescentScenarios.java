@@ -154,9 +154,9 @@ final class QuiescentScenarios {
         finalChecks.readEverywhere();
     }
 
-    /// The leader is to hand over to somebody who is not there, and to remove somebody without whom there is no
-    /// majority. It soon takes requests again, and removes nobody. Of an even number of members one more is there
-    /// than is needed.
+    /// Asks the leader to transfer leadership to an unreachable member, and to remove a member that the quorum needs.
+    /// It must soon accept requests again, and must remove no member. A cluster of even size has one more reachable
+    /// member than it needs.
     private void askInVain() throws Exception {
         var leader = leader();
         var others = allBut(leader);
@@ -170,7 +170,7 @@ final class QuiescentScenarios {
         eventQueue.runUntil(eventQueue.now() + UNTIL_ASKED);
         finalChecks.agree(leader);
         network.heal();
-        // Whoever was about to stand for election has heard of the leader by then, or stands.
+        // By then, a member close to its election timeout has heard from the leader or has campaigned.
         eventQueue.runUntil(eventQueue.now() + 2 * UNTIL_ASKED);
         finalChecks.await(finalChecks::unsettled);
         ReferenceLog.check(

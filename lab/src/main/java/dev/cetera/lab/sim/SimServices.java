@@ -30,7 +30,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
         /// Whether too much waits there to take any more.
         boolean isCrowded();
 
-        /// Whether whoever has just read something is held up before he answers.
+        /// Whether a completed read is delayed before its response is sent.
         boolean isHeldUp();
 
         /// There is something to do for [SimServices#watching].
@@ -51,7 +51,7 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
                     executors.run(task);
                 },
                 why -> {
-                    SimThread.here(); // whoever waits for the member is told now
+                    SimThread.here(); // pending requests fail now
                     engine.fail(why);
                 });
         var localNode = new LocalNode(engine, executor);

@@ -25,7 +25,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     private enum Check {
         DATA_CORRUPTION,
-        /// Passed by whoever answers: such a read waits for nothing.
+        /// Passes on any member that responds, because a serializable read needs no quorum.
         SERIALIZABLE_READ,
         LINEARIZABLE_READ,
         NON_LEARNER;

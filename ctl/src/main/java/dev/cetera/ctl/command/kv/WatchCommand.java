@@ -119,7 +119,7 @@ public final class WatchCommand {
                 }
             }
         } catch (ClosedException e) {
-            // The program is ending for another reason, which is told.
+            // The program is exiting for another reason, which is reported separately.
             return;
         } catch (EtcdException e) {
             session.complain("watch was canceled (" + RpcException.told(e) + ")");
