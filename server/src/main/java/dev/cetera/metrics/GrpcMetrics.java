@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Per-method RPC metrics. All methods of a service are exported from the start, at zero. Thread-safe.
 public final class GrpcMetrics {
-    /// Clients write their version themselves; more than a few different ones are somebody's game.
+    /// Clients write their version themselves; the number of distinct labels is therefore bounded.
     private static final int MAX_CLIENT_VERSIONS = 32;
 
     private static final String UNKNOWN = "unknown";
@@ -35,6 +35,10 @@ public final class GrpcMetrics {
         "Unauthenticated"
     };
 
+    /// The streams whose failures etcd counts, with their label.
+    private static final Map<String, String> STREAM_APIS =
+            Map.of("etcdserverpb.Watch/Watch", "watch", "etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive");
+
     private final Registry registry;
     private final Detail detail;
     /// Filled while services are registered, read afterwards.
@@ -56,6 +60,8 @@ public final class GrpcMetrics {
         private final Counter[] handled = new Counter[CODES.length];
         /// Null when durations are not asked for.
         private final @Nullable Histogram handling;
+
+        private final @Nullable Counter receiveFailures;
 
         private Method(Registry registry, Detail detail, MethodDescriptor<?, ?> method) {
             var bare = String.valueOf(method.getBareMethodName());
@@ -81,11 +87,24 @@ public final class GrpcMetrics {
                     ? null
                     : registry.histogram(
                             "grpc_server_handling_seconds", "Durations of RPCs.", Histogram.ofRequests(), labels);
+            var api = STREAM_APIS.get(method.getFullMethodName());
+            receiveFailures = api == null
+                    ? null
+                    : registry.counter(
+                            "etcd_network_server_stream_failures_total",
+                            "Streams that ended because a request was malformed or could not be accepted.",
+                            "API",
+                            api,
+                            "Type",
+                            "receive");
         }
 
         /// The RPC ended.
         public void handled(Status.Code code, long startNanos) {
             handled[code.value()].increment();
+            if (receiveFailures != null && (code == Status.Code.INTERNAL || code == Status.Code.RESOURCE_EXHAUSTED)) {
+                receiveFailures.increment();
+            }
             if (handling != null) {
                 handling.observeNanos(System.nanoTime() - startNanos);
             }

@@ -2,6 +2,7 @@ package dev.cetera.rpc.service;
 
 import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +13,8 @@ import dev.cetera.api.etcdserverpb.Compare;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc.KVBlockingStub;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
@@ -401,6 +404,22 @@ final class KvServiceTest {
         } finally {
             logger.setLevel(null);
         }
+    }
+
+    @Test
+    void aStreamThatEndsOnAnOversizedRequestCountsAsAFailure() throws Exception {
+        var series = "etcd_network_server_stream_failures_total{API=\"lease-keepalive\",Type=\"receive\"} ";
+        assertThat(server.metrics.registry().text()).contains(series + "0\n");
+        var padding = UnknownFieldSet.Field.newBuilder()
+                .addLengthDelimited(ByteString.copyFrom(new byte[1 << 20]))
+                .build();
+        var call = LeaseGrpc.newBlockingV2Stub(kv.getChannel()).leaseKeepAlive();
+        var _ = call.write(LeaseKeepAliveRequest.newBuilder()
+                .setUnknownFields(
+                        UnknownFieldSet.newBuilder().addField(99, padding).build())
+                .build());
+        assertThatThrownBy(call::read).hasMessageContaining("larger than max");
+        assertThat(server.metrics.registry().text()).contains(series + "1\n");
     }
 
     @Test
