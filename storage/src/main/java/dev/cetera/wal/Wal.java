@@ -246,7 +246,7 @@ public final class Wal implements Closeable {
     /// the snapshot passes over. Durable on return.
     ///
     /// @param state its commit index is that of the snapshot
-    public void goOnFrom(SnapshotMark mark, HardState state) throws IOException {
+    public void goOnFrom(SnapshotMark mark, ConfState configuration, HardState state) throws IOException {
         requireUsable();
         if (state.commit() != mark.index()) {
             throw new IllegalArgumentException(state + " is inconsistent with " + mark);
@@ -257,7 +257,7 @@ public final class Wal implements Closeable {
                 cut();
             }
             unsynced = true;
-            frames.mark(mark);
+            frames.mark(mark, configuration);
             frames.state(state);
             lastIndex = mark.index();
             hardState = state;

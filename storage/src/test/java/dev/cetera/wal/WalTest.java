@@ -10,6 +10,7 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.LockKind;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
@@ -227,7 +228,7 @@ class WalTest {
         var mark = new SnapshotMark(50, 3);
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
             wal.append(new HardState(1, 1, 10), entries(1, 10, 10));
-            wal.goOnFrom(mark, new HardState(3, 0, 50));
+            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
             wal.append(new HardState(3, 0, 52), List.of(entry(3, 51, new byte[1]), entry(3, 52, new byte[1])));
             wal.sync();
         }
@@ -243,7 +244,7 @@ class WalTest {
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
             wal.append(new HardState(2, 1, 10), entries(1, 80, 10));
             wal.sync();
-            wal.goOnFrom(mark, new HardState(3, 0, 50));
+            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
         }
         assertThat(replayFrom(mark).entries()).isEmpty();
         try (var wal = Wal.open(disk, DIR, mark, QUIET, SMALL).wal()) {
@@ -262,7 +263,7 @@ class WalTest {
         var mark = new SnapshotMark(50, 3);
         try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
             wal.append(new HardState(1, 1, 10), entries(1, 10, 10));
-            wal.goOnFrom(mark, new HardState(3, 0, 50));
+            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
         }
         var segment = DIR.resolve(disk.list(DIR).getFirst());
         byte[] whole = disk.bytes(segment);

@@ -64,7 +64,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         void committed();
 
         /// A snapshot is on disk; the log does not name it yet.
-        void snapshotted(Wal.SnapshotMark mark);
+        void snapshotted(SnapshotMeta meta);
 
         /// An image is taken.
         void imaged(OutgoingSnapshot snapshot);
@@ -396,7 +396,6 @@ public final class Committer implements Loop.Work<Committer.Task> {
         LOG.info(
                 "saved snapshot at index " + snapshot.meta().index(),
                 LogEvent.of(saved).with("snapshot-index", snapshot.meta().index()));
-        effects.snapshotted(
-                new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term()));
+        effects.snapshotted(snapshot.meta());
     }
 }

@@ -437,7 +437,7 @@ public final class Bootstrap {
         var meta = new SnapshotMeta(machine.backend().consistentIndex(), last.term(), conf);
         snapshots.save(new Snapshot(meta, machine.saveLegacy()));
         var state = new HardState(last.term(), last.vote(), meta.index());
-        wal.goOnFrom(new Wal.SnapshotMark(meta.index(), last.term()), state);
+        wal.goOnFrom(new Wal.SnapshotMark(meta.index(), last.term()), conf, state);
         return new RecoveredState(state, meta, List.of(), meta.index());
     }
 

@@ -8,6 +8,7 @@ import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.raft.Message.InstallSnapshot;
+import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.wal.Wal;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -42,9 +43,9 @@ final class CommitEffects implements Committer.Effects {
 
     /// The log may forget what the snapshot covers, once it names the snapshot.
     @Override
-    public void snapshotted(Wal.SnapshotMark mark) {
-        loops.wal(new WalWriter.Task.Snapshotted(mark));
-        loops.raft(new RaftLoop.Input.Compact(mark.index()));
+    public void snapshotted(SnapshotMeta meta) {
+        loops.wal(new WalWriter.Task.Snapshotted(meta));
+        loops.raft(new RaftLoop.Input.Compact(meta.index()));
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.cetera.raft.Message;
 import dev.cetera.raft.Persisted;
 import dev.cetera.raft.Ready;
 import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
@@ -29,7 +30,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         record Append(Ready.Write write) implements Task {}
 
         /// A snapshot file is durable: its record goes into the log, and segments before it may go.
-        record Snapshotted(Wal.SnapshotMark mark) implements Task {}
+        record Snapshotted(SnapshotMeta meta) implements Task {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -93,10 +94,11 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                     messages.addAll(write.then());
                     receipt = write.done();
                 }
-                case Task.Snapshotted(var mark) -> {
+                case Task.Snapshotted(var meta) -> {
+                    var mark = new Wal.SnapshotMark(meta.index(), meta.term());
                     // One of another member may have come meanwhile, and be newer.
                     if (mark.index() > newestMark) {
-                        wal.saveSnapshot(mark);
+                        wal.saveSnapshot(mark, meta.conf());
                         count(mark);
                     }
                 }
@@ -128,7 +130,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         var meta = snapshot.meta();
         var mark = new Wal.SnapshotMark(meta.index(), meta.term());
         snapshots.save(snapshot);
-        wal.goOnFrom(mark, new HardState(state.term(), state.vote(), meta.index()));
+        wal.goOnFrom(mark, meta.conf(), new HardState(state.term(), state.vote(), meta.index()));
         count(mark);
         effects.received(snapshot);
     }

@@ -23,6 +23,8 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.raftpb.ProtoWriter;
+import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.snap.Snapshots;
@@ -30,10 +32,12 @@ import dev.cetera.v2.V2Store;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import dev.cetera.wal.WalOptions;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -355,6 +359,25 @@ class BootstrapTest {
         }
     }
 
+    /// etcd 3.5 and later put it in every such record.
+    @Test
+    void aSnapshotRecordHoldsTheConfiguration() throws Exception {
+        var disk = withSnapshots();
+        var newest = Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).newest(_ -> true))
+                .meta();
+        byte[] expected = new ProtoWriter(64)
+                .varint(1, newest.index())
+                .varint(2, newest.term())
+                .bytes(3, RaftCodec.encode(newest.conf()))
+                .toBytes();
+        var wal = new ByteArrayOutputStream();
+        for (var name : disk.list(SteppedEngine.WAL)) {
+            wal.writeBytes(disk.bytes(SteppedEngine.WAL.resolve(name)));
+        }
+        assertThat(HexFormat.of().formatHex(wal.toByteArray()))
+                .contains(HexFormat.of().formatHex(expected));
+    }
+
     @Test
     void whereTheLogBeginsWithAReceivedSnapshotThatIsDamagedTheSnapshotIsNamed() throws Exception {
         var disk = withSnapshots();
@@ -367,7 +390,7 @@ class BootstrapTest {
         try (var wal = Wal.create(disk, SteppedEngine.WAL, metadata)) {
             var mark = new Wal.SnapshotMark(newest.index(), newest.term());
             var state = new HardState(newest.term(), 0, newest.index());
-            wal.goOnFrom(mark, state);
+            wal.goOnFrom(mark, newest.conf(), state);
             wal.append(state, List.of(new Entry(newest.term(), newest.index() + 1, EntryType.NORMAL, new byte[] {1})));
             wal.sync();
         }
