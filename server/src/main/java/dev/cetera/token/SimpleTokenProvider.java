@@ -1,17 +1,24 @@
 package dev.cetera.token;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Issues tokens that consist of sixteen random letters, a dot, and the index of the raft entry that registered them.
-/// Each use resets a token's TTL.
+/// Each use resets a token's TTL. Tokens take a bounded share of the heap: beyond it the least recently used ones
+/// expire
+/// early, and their clients authenticate again.
 ///
 /// Thread-safe through a concurrent map. Only the applier and [#sweep] add or remove tokens.
 public final class SimpleTokenProvider implements TokenProvider {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int LENGTH = 16;
+
+    /// Estimated size of a map entry, a session and the headers of its two strings.
+    private static final long SESSION_BYTES = 160;
 
     /// A token's user, and when it ends by this member's clock.
     private static final class Session {
@@ -28,7 +35,11 @@ public final class SimpleTokenProvider implements TokenProvider {
     private final LongSupplier nanos;
     private final RandomGenerator random;
     private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
+    private final long limitBytes;
     private volatile boolean enabled;
+
+    /// An upper bound of the size of all sessions, which only [#evict] lowers. Confined to the applier.
+    private long usedBytes;
 
     /// No tokens yet.
     ///
@@ -36,6 +47,11 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// @param nanos    the clock
     /// @param random   must not be guessed by others
     public SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random) {
+        this(ttlNanos, nanos, random, Runtime.getRuntime().maxMemory() / 16);
+    }
+
+    SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random, long limitBytes) {
+        this.limitBytes = limitBytes;
         this.ttlNanos = ttlNanos;
         this.nanos = nanos;
         this.random = random;
@@ -95,7 +111,34 @@ public final class SimpleTokenProvider implements TokenProvider {
     @Override
     public void opened(String token, String user) {
         if (enabled) {
+            if (usedBytes > limitBytes) {
+                evict();
+            }
             sessions.put(token, new Session(user, nanos.getAsLong() + ttlNanos));
+            usedBytes += size(token, user);
+        }
+    }
+
+    private static long size(String token, String user) {
+        return SESSION_BYTES + token.length() + user.length();
+    }
+
+    /// Keeps the most recently used tokens that fit three quarters of the limit, so that the sort is amortized.
+    private void evict() {
+        record Candidate(String token, String user, long remainingNanos) {}
+        long now = nanos.getAsLong();
+        var candidates = new ArrayList<Candidate>();
+        sessions.forEach(
+                (token, session) -> candidates.add(new Candidate(token, session.user, session.deadlineNanos - now)));
+        candidates.sort(Comparator.comparingLong(Candidate::remainingNanos).reversed());
+        usedBytes = 0;
+        for (var candidate : candidates) {
+            long size = size(candidate.token(), candidate.user());
+            if (usedBytes + size <= limitBytes / 4 * 3) {
+                usedBytes += size;
+            } else {
+                sessions.remove(candidate.token());
+            }
         }
     }
 

@@ -36,6 +36,21 @@ class SimpleTokenProviderTest {
     }
 
     @Test
+    void beyondTheMemoryLimitTheLeastRecentlyUsedTokensExpire() {
+        var limited = new SimpleTokenProvider(TimeUnit.SECONDS.toNanos(300), () -> now, new Random(1), 20_000);
+        limited.enabled();
+        limited.opened("busy.0", "alice");
+        for (int i = 1; i <= 1000; i++) {
+            now++;
+            limited.opened("t." + i, "alice");
+            assertThat(limited.read("busy.0")).isEqualTo(ALICE);
+        }
+        assertThat(limited.read("t.850")).isNull();
+        assertThat(limited.read("t.950")).isEqualTo(ALICE);
+        assertThat(limited.read("t.1000")).isEqualTo(ALICE);
+    }
+
+    @Test
     void aTokenLivesAsLongAsItIsUsed() {
         tokens.enabled();
         tokens.opened("t.1", "alice");
