@@ -11,6 +11,12 @@
   <artifactId>cetera-lab</artifactId>
   <name>Cetera lab</name>
   <description>Verification and benchmarks: the simulator, the load generator and interoperability tests.</description>
+  <properties>
+    <!-- Not published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>

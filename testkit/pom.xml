@@ -11,6 +11,12 @@
   <artifactId>cetera-testkit</artifactId>
   <name>Cetera testkit</name>
   <description>Test utilities shared by all modules: random seeds, waiting and failure artifacts.</description>
+  <properties>
+    <!-- Not published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
