@@ -111,15 +111,30 @@ auto-compaction-retention: "0"
 auto-compaction-mode: periodic
 # No effect: the v2 API is not implemented.
 enable-v2: true
-# Discovery is not implemented; keep the defaults.
+# Alternatives to initial-cluster: a discovery URL, a DNS domain, or a v3 discovery service. See docs/discovery.md.
 discovery: ""
 discovery-fallback: proxy
 discovery-proxy: ""
 discovery-srv: ""
+discovery-srv-name: ""
 discovery-config:
   token: ""
   client:
     endpoints: []
+    # In nanoseconds.
+    dial-timeout: 2000000000
+    request-timeout: 5000000000
+    keepalive-time: 2000000000
+    keepalive-timeout: 6000000000
+    secure:
+      insecure-transport: true
+      insecure-skip-tls-verify: false
+      cert: ""
+      key: ""
+      cacert: ""
+    auth:
+      username: ""
+      password: ""
 
 # ---- v2 proxy (not implemented; keep the defaults) ----
 

@@ -1,7 +1,10 @@
 package dev.cetera.client;
 
+import dev.cetera.client.transport.SrvRecord;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -49,7 +52,13 @@ public final class ClientBuilder {
     /// Like [#endpointsOf(String)] for one of several clusters in a domain: `-serviceName` is appended to the service
     /// of each record, as in `_etcd-client-ssl-NAME._tcp`.
     public ClientBuilder endpointsOf(String domain, String serviceName) {
-        return endpoints(SrvLookup.endpoints(domain, serviceName));
+        try {
+            return endpoints(SrvRecord.clients(domain, serviceName).stream()
+                    .map(record -> record.url().toLowerCase(Locale.ROOT))
+                    .toList());
+        } catch (IOException none) {
+            throw new IllegalArgumentException(none.getMessage(), none);
+        }
     }
 
     /// Sets the credentials with which the client authenticates.

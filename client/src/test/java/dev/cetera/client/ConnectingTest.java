@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.testkit.Await;
+import dev.cetera.testkit.DnsServer;
 import dev.cetera.testkit.Evidence;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -11,13 +12,8 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.SocketException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,67 +155,20 @@ class ConnectingTest {
 
     @Test
     void srvRecordsNameTheEndpoints() throws Exception {
-        var server = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-        var thread = new Thread(() -> answer(server));
-        thread.start();
-        try (server) {
-            var at = "dns://127.0.0.1:" + server.getLocalPort();
-            assertThat(SrvLookup.endpoints("example.com", "", at))
-                    .containsExactly("https://a.example.com:2379", "http://b.example.com:2380");
-            assertThatThrownBy(() -> SrvLookup.endpoints("nowhere.example.com", "", at))
+        try (var dns = new DnsServer()) {
+            dns.add("_etcd-client._tcp.example.com", 2, 0, "c.example.com", 2381);
+            dns.add("_etcd-client._tcp.example.com", 1, 0, "b.example.com", 2380);
+            dns.add("_etcd-client-ssl._tcp.example.com", "A.example.com", 2379);
+            dns.add("_etcd-client-x._tcp.example.com", "x.example.com", 2379);
+            dns.fail("_etcd-client-ssl-x._tcp.example.com");
+            assertThat(Client.builder().endpointsOf("example.com").config().endpoints())
+                    .containsExactly(
+                            "https://a.example.com:2379", "http://b.example.com:2380", "http://c.example.com:2381");
+            assertThat(Client.builder().endpointsOf("example.com", "x").config().endpoints())
+                    .containsExactly("http://x.example.com:2379");
+            assertThatThrownBy(() -> Client.builder().endpointsOf("nowhere.example.com"))
+                    .isInstanceOf(IllegalArgumentException.class)
                     .hasMessage("no etcd client SRV records found for nowhere.example.com");
         }
-        thread.join();
-    }
-
-    /// A name server that knows two names.
-    private static void answer(DatagramSocket server) {
-        try {
-            while (true) {
-                var packet = new DatagramPacket(new byte[512], 512);
-                server.receive(packet);
-                var answer = answer(ByteBuffer.wrap(packet.getData(), 0, packet.getLength()));
-                server.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
-            }
-        } catch (SocketException closed) {
-            return;
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    private static byte[] answer(ByteBuffer query) {
-        var name = new StringBuilder();
-        int at = 12;
-        for (int length = query.get(at); length > 0; length = query.get(at)) {
-            var label = new byte[length];
-            query.get(at + 1, label);
-            name.append(new String(label, StandardCharsets.US_ASCII)).append('.');
-            at += 1 + length;
-        }
-        int questionEnd = at + 5;
-        boolean secure = name.toString().equals("_etcd-client-ssl._tcp.example.com.");
-        boolean known = secure || name.toString().equals("_etcd-client._tcp.example.com.");
-        var answer = ByteBuffer.allocate(512);
-        answer.putShort(query.getShort(0))
-                .putShort((short) (known ? 0x8580 : 0x8583)) // an answer with authority; no such name
-                .putShort((short) 1)
-                .putShort((short) (known ? 1 : 0))
-                .putInt(0);
-        answer.put(query.slice(12, questionEnd - 12));
-        if (known) {
-            var host = (secure ? "\1a" : "\1b") + "\7example\3com\0";
-            answer.putShort((short) 0xc00c)
-                    .putShort((short) 33)
-                    .putShort((short) 1)
-                    .putInt(60)
-                    .putShort((short) (6 + host.length()))
-                    .putInt(100) // priority 0, weight 100
-                    .putShort((short) (secure ? 2379 : 2380))
-                    .put(host.getBytes(StandardCharsets.ISO_8859_1));
-        }
-        var bytes = new byte[answer.position()];
-        answer.get(0, bytes);
-        return bytes;
     }
 }

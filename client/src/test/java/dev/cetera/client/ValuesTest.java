@@ -53,12 +53,6 @@ class ValuesTest {
     }
 
     @Test
-    void srvRecordsBecomeEndpoints() {
-        assertThat(SrvLookup.endpoint("0 100 2379 A.example.com.", "https")).isEqualTo("https://a.example.com:2379");
-        assertThatThrownBy(() -> SrvLookup.endpoint("nonsense", "http")).isInstanceOf(IllegalArgumentException.class);
-    }
-
-    @Test
     void clustersBefore32AreOld() {
         assertThat(Client.isOld("3.1.20")).isTrue();
         assertThat(Client.isOld("2.3.8")).isTrue();

@@ -26,7 +26,7 @@ class ImportsTest {
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl
-            config logs metrics tls token loop memory
+            config logs metrics tls token loop memory discovery
             node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency

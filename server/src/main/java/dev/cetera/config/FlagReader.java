@@ -5,7 +5,6 @@ import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Releases;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
@@ -403,7 +402,7 @@ final class FlagReader {
 
     private void rejectUnsupported() throws FatalConfigException {
         for (var spec : flags.known()) {
-            if (flags.isChanged(spec.name()) && isRefused(spec.serving())) {
+            if (flags.isChanged(spec.name()) && !spec.isSupported()) {
                 throw new FatalConfigException("--" + spec.name() + "=" + flags.text(spec.name())
                         + " is not supported by this version, leave it at its default "
                         + GoStrconv.quote(spec.fallback()));
@@ -435,21 +434,6 @@ final class FlagReader {
                 notes.add(new Note(Weight.WARNING, "etcdmain", text));
             }
         }
-    }
-
-    private boolean isRefused(FlagSpec.Support support) {
-        return switch (support) {
-            case SERVED, SETTING, IGNORED, RENAMED -> false;
-            case REFUSED -> true;
-            case REFUSED_AT_FIRST -> isNew();
-        };
-    }
-
-    /// Whether the member has no WAL yet.
-    private boolean isNew() {
-        var walDir = flags.text("wal-dir");
-        var files = new File(walDir.isEmpty() ? dataDir() + "/member/wal" : walDir).list();
-        return files == null || files.length == 0;
     }
 
     private String dataDir() {

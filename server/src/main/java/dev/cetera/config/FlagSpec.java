@@ -39,9 +39,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         /// An old name of another flag; see [OldNames].
         RENAMED,
         /// Only the default is accepted.
-        REFUSED,
-        /// Only the default is accepted at bootstrap. Once the member has a WAL the flag is ignored, as in etcd.
-        REFUSED_AT_FIRST
+        REFUSED
     }
 
     static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {
@@ -53,7 +51,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
     }
 
     boolean isSupported() {
-        return serving != Support.REFUSED && serving != Support.REFUSED_AT_FIRST;
+        return serving != Support.REFUSED;
     }
 
     boolean isBoolean() {

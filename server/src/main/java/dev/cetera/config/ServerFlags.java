@@ -8,7 +8,6 @@ import static dev.cetera.config.FlagSpec.Kind.STRING;
 import static dev.cetera.config.FlagSpec.Kind.UINT;
 import static dev.cetera.config.FlagSpec.Kind.URLS;
 import static dev.cetera.config.FlagSpec.Support.REFUSED;
-import static dev.cetera.config.FlagSpec.Support.REFUSED_AT_FIRST;
 import static dev.cetera.config.FlagSpec.Support.SERVED;
 import static dev.cetera.config.FlagSpec.Support.SETTING;
 import static dev.cetera.config.FlagSpec.choice;
@@ -111,7 +110,7 @@ final class ServerFlags {
         groups.put("clustering", clustering());
         groups.put("network", NetworkFlags.network());
         groups.put("storage", StorageFlags.storage());
-        groups.put("discovery", UnservedFlags.discovery());
+        groups.put("discovery", DiscoveryFlags.discovery());
         groups.put("proxy", UnservedFlags.proxy());
         groups.put("security", SecurityFlags.security());
         groups.put("logging", MonitoringFlags.logging());
@@ -310,7 +309,7 @@ final class ServerFlags {
                         "5s",
                         SETTING,
                         "Interval at which the leader checks whether a downgrade is complete; 0 disables the check."),
-                flag("discovery", STRING, "", REFUSED_AT_FIRST, "Discovery URL used to bootstrap the cluster."),
+                flag("discovery", STRING, "", SETTING, "Discovery URL used to bootstrap the cluster."),
                 choice(
                         "discovery-fallback",
                         "proxy",
@@ -318,17 +317,12 @@ final class ServerFlags {
                         "Has no effect in this version. Action when discovery finds a full cluster",
                         "proxy",
                         "exit"),
-                flag(
-                        "discovery-proxy",
-                        STRING,
-                        "",
-                        SERVED,
-                        "HTTP proxy for requests to the discovery service. Has no effect in this version."),
+                flag("discovery-proxy", STRING, "", SETTING, "HTTP proxy for requests to the discovery service."),
                 flag(
                         "discovery-srv",
                         STRING,
                         "",
-                        REFUSED_AT_FIRST,
+                        SETTING,
                         "DNS domain whose SRV records are used to bootstrap the cluster."),
                 flag(
                         "strict-reconfig-check",

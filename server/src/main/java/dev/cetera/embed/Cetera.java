@@ -92,7 +92,8 @@ public final class Cetera implements AutoCloseable {
 
     /// Starts a member inside an application. Returns once the member is running, which may be before it can serve
     /// clients; see [#serving] and [#clientAddresses]. Signal handling and the log level are left to the
-    /// application.
+    /// application. With a discovery service, a new member first waits until all initial members have registered;
+    /// an interrupt ends that wait.
     ///
     /// @param config the member's configuration, for example from [Config#ofFlags]
     /// @param end called once, on a dedicated thread, if the member cannot continue, or with a
@@ -100,8 +101,8 @@ public final class Cetera implements AutoCloseable {
     ///     the member or exit
     /// @throws IOException if the member cannot start; the message is meant for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
-        var cetera = start(config, DiskMember::start, _ -> {}, end);
-        if (isSingleMember(config)) {
+        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end);
+        if (isSingleMember(cetera.config)) {
             // Its clients have no other member to fail over to, and may connect as soon as this returns.
             try {
                 Objects.requireNonNull(cetera.clientPort).listen();
@@ -280,7 +281,7 @@ public final class Cetera implements AutoCloseable {
 
     private MuxListener bindPeers(Listeners listeners, int maxMessageBytes, PeerTransport messages) throws IOException {
         var addresses = listeners.peers();
-        var startupPolicy = isNew() ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT;
+        var startupPolicy = isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT;
         var port = MuxListener.forMembers(
                 eventLoops,
                 addresses,
@@ -360,7 +361,7 @@ public final class Cetera implements AutoCloseable {
         MEMBER_LOG.info("election = " + raft.electionMillis() + "ms");
         MEMBER_LOG.info("snapshot count = " + Long.toUnsignedString(defaults().snapshotCount(raft.snapshotCount())));
         MEMBER_LOG.info("advertise client URLs = " + join(config.addresses().advertiseClient()));
-        if (isNew() && config.clustering().beginning() == Beginning.FOUND) {
+        if (isNew(config) && config.clustering().beginning() == Beginning.FOUND) {
             MEMBER_LOG.info(
                     "initial advertise peer URLs = " + join(config.addresses().advertisePeer()));
             MEMBER_LOG.info("initial cluster = " + config.bootstrap().initialCluster());
@@ -376,9 +377,9 @@ public final class Cetera implements AutoCloseable {
     }
 
     /// Whether there is no log yet: the member founds its cluster or joins one.
-    private boolean isNew() {
+    static boolean isNew(Config config) {
         var walDir = config.walDir();
-        var dir = walDir != null ? Path.of(walDir) : memberDir().resolve("wal");
+        var dir = walDir != null ? Path.of(walDir) : Path.of(config.dataDir(), "member", "wal");
         try (var files = Files.newDirectoryStream(dir, "*.wal")) {
             return !files.iterator().hasNext();
         } catch (IOException absent) {

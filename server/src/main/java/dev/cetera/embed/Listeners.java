@@ -2,6 +2,7 @@ package dev.cetera.embed;
 
 import dev.cetera.config.Config;
 import dev.cetera.config.Url;
+import dev.cetera.discovery.Discovery;
 import dev.cetera.disk.Disk;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
@@ -102,7 +103,11 @@ final class Listeners {
 
     /// For the connections to other members.
     ClientTls dialing() throws IOException {
-        return ClientTls.open(TlsSettings.outgoing(config, "peer-", peers), policy, TlsSettings.peerNames(config), "");
+        return ClientTls.open(
+                TlsSettings.outgoing(config, "peer-", peers),
+                policy,
+                TlsSettings.peerNames(config),
+                Discovery.peerServerName(config));
     }
 
     // ---- for the other members ----

@@ -129,7 +129,13 @@ public final class Main {
         greet(release);
         notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
         try {
-            return serve(config, setup.following(factory, logs), logs, manager);
+            recognize(Path.of(config.dataDir()));
+            // Before the signal handlers are installed, so that a signal ends the wait for other members.
+            var discovered = DiscoveryStep.run(config);
+            return serve(discovered, setup.following(factory, logs), logs, manager);
+        } catch (IOException failed) {
+            LOG.critical(reason(failed));
+            return EXIT_FATAL;
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();
             return EXIT_FATAL;
@@ -148,7 +154,6 @@ public final class Main {
         });
         Cetera cetera;
         try {
-            recognize(Path.of(config.dataDir()));
             cetera = Cetera.start(config, nodes, logs::level, why -> {
                 if (why instanceof RemovedException) {
                     end.complete(EXIT_REMOVED);

@@ -3,10 +3,12 @@ package dev.cetera.tls;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.config.Config;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.Executor;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /// TLS for a member's outgoing connections. Each connection uses the contents of the files at the time it is opened.
@@ -93,6 +95,11 @@ public final class ClientTls {
     /// For a gRPC channel.
     public SslContext forGrpc() throws TlsException {
         return now().grpc();
+    }
+
+    /// For the JDK's HTTP client.
+    public SSLContext forJdk() throws TlsException {
+        return ((JdkSslContext) now().http()).context();
     }
 
     /// What a gRPC channel to a host expects to find in its certificate.

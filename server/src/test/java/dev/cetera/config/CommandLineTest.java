@@ -8,13 +8,9 @@ import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Output;
 import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Note.Weight;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -166,7 +162,6 @@ final class CommandLineTest {
                 "--auto-compaction-retention=-1 | error parsing CompactionRetention: time: missing unit in duration \"-1\"",
                 "--auto-compaction-retention=5x | error parsing CompactionRetention: time: unknown unit \"x\" in "
                         + "duration \"5x\"",
-                "--discovery=http://x | --discovery=http://x is not supported by this version, leave it at its default \"\"",
                 "--proxy=on | --proxy=on is not supported by this version, leave it at its default \"off\"",
                 "--experimental-corrupt-check-time=-1s | --experimental-corrupt-check-time=-1s is negative, expected "
                         + "0s (never) or more",
@@ -184,20 +179,6 @@ final class CommandLineTest {
                 .isInstanceOfSatisfying(
                         Outcome.Fatal.class,
                         fatal -> assertThat(fatal.message()).isEqualTo(message));
-    }
-
-    /// Old units name a discovery service for ever.
-    @Test
-    void discoveryIsRefusedUntilThereIsALog(@TempDir Path dir) throws IOException {
-        var byService = new String[] {"--discovery=http://x", "--data-dir=" + dir};
-        var byDns = new String[] {"--discovery-srv=x", "--wal-dir=" + dir.resolve("member/wal")};
-        Files.createDirectories(dir.resolve("member/wal"));
-        assertThat(read(byService)).isInstanceOf(Outcome.Fatal.class);
-        assertThat(read(byDns)).isInstanceOf(Outcome.Fatal.class);
-
-        Files.createFile(dir.resolve("member/wal/0.wal"));
-        assertThat(read(byService)).isInstanceOf(Outcome.Run.class);
-        assertThat(read(byDns)).isInstanceOf(Outcome.Run.class);
     }
 
     @Test

@@ -66,8 +66,10 @@ final class ConfigFileTest {
                 continue;
             }
             var key = spec.name() + ":";
-            var inSection =
-                    spec.name().replaceFirst("^((client|peer)-cert-(?=allowed)|peer-|socket-|discovery-)", "") + ":";
+            var inSection = spec.name()
+                            .replace("discovery-user", "username")
+                            .replaceFirst("^((client|peer)-cert-(?=allowed)|peer-|socket-|discovery-)", "")
+                    + ":";
             assertThat(lines)
                     .as(spec.name())
                     .anyMatch(line -> line.startsWith(key)

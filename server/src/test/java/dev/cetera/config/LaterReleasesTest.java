@@ -88,7 +88,6 @@ final class LaterReleasesTest {
                 "--experimental-compact-hash-check-time=0s | --experimental-compact-hash-check-time must be >0 (set to 0s)",
                 "--compaction-batch-limit=-1 | --compaction-batch-limit=-1 is negative",
                 "--discovery-token=t | both --discovery-token and --discovery-endpoints must be set",
-                "--discovery-token=t --discovery-endpoints=e | --discovery-endpoints=e is not supported by this version",
                 "--logger=other | unknown logger option",
                 "--log-format=xml | unknown log format: xml",
                 "--log-level=loud | unrecognized level",

@@ -171,6 +171,11 @@ public final class Member implements AutoCloseable {
         return last != null && last.isAlive();
     }
 
+    /// Starts it without `--initial-cluster` from now on, as discovery requires.
+    public void omitInitialCluster() {
+        bootstrap = List.of();
+    }
+
     /// Starts `program` and returns when the member answers that it is healthy.
     public Member start(Program program, String... moreFlags) throws IOException, InterruptedException {
         launch(program, moreFlags);

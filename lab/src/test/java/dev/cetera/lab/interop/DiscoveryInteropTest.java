@@ -1,0 +1,83 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Go and Cetera members bootstrap one cluster through a discovery service on loopback.
+@Tag("interop")
+class DiscoveryInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void byDiscoveryUrl() throws Exception {
+        try (var service = Member.in(evidence.directory(), "service").start(Program.etcd("3.3"));
+                var http = HttpClient.newHttpClient()) {
+            var url = service.endpoint() + "/v2/keys/discovery/token";
+            var size = HttpRequest.newBuilder(URI.create(url + "/_config/size?value=2"))
+                    .PUT(HttpRequest.BodyPublishers.noBody())
+                    .build();
+            assertThat(http.send(size, HttpResponse.BodyHandlers.discarding()).statusCode())
+                    .isEqualTo(201);
+
+            bootstrap("3.3", "--discovery=" + url, "--discovery-fallback=exit");
+        }
+    }
+
+    @Test
+    void byV3Discovery() throws Exception {
+        try (var service = Member.in(evidence.directory(), "service").start(Program.etcd("3.6"));
+                var operator = Client.connect(service.endpoint())) {
+            operator.kv().put("/_etcd/registry/token/_config/size", "2");
+
+            bootstrap("3.6", "--discovery-token=token", "--discovery-endpoints=" + service.endpoint());
+        }
+    }
+
+    private void bootstrap(String release, String... flags) throws Exception {
+        var program = Program.underTest().withFlags("--initial-cluster-release=" + release);
+        try (var cetera = discovering("cetera");
+                var go = discovering("go");
+                var late = discovering("late")) {
+            cetera.launch(program, flags);
+            Await.await(
+                    "the registration",
+                    Cluster.PATIENCE,
+                    () -> cetera.logFrom(0).contains("found 1 peer(s), waiting for 1 more"));
+            assertThat(cetera.dataDir()).doesNotExist();
+            go.start(Program.etcd(release), flags);
+            cetera.awaitHealthy(Cluster.PATIENCE);
+            try (var writer = Client.connect(go.endpoint());
+                    var reader = Client.connect(cetera.endpoint())) {
+                writer.kv().put("key", "value");
+                assertThat(reader.kv().get("key").count()).isOne();
+            }
+
+            late.launch(program, flags);
+            assertThat(late.awaitExit()).isOne();
+            assertThat(late.logFrom(0)).contains("discovery: cluster is full");
+            assertThat(late.dataDir()).doesNotExist();
+            go.kill();
+            cetera.kill();
+        }
+    }
+
+    private Member discovering(String name) throws Exception {
+        var member = Member.in(evidence.directory(), name);
+        member.omitInitialCluster();
+        return member;
+    }
+}

@@ -1,0 +1,102 @@
+package dev.cetera.discovery;
+
+import dev.cetera.cluster.MemberId;
+import dev.cetera.config.Clustering.Beginning;
+import dev.cetera.config.Config;
+import dev.cetera.config.Url;
+import dev.cetera.discovery.Registry.Registration;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.util.stream.Collectors;
+
+/// Derives the initial cluster from DNS SRV records, a discovery URL or a v3 discovery service.
+///
+/// With a service, the methods block until all initial members have registered, and retry for as long as the service is
+/// unreachable. An interrupt ends them with an [InterruptedIOException]. Stateless.
+public final class Discovery {
+    private Discovery() {}
+
+    /// Whether any kind of discovery is configured.
+    public static boolean isConfigured(Config config) {
+        return usesSrv(config) || usesService(config);
+    }
+
+    /// Whether [#join] registers the member with a discovery service.
+    public static boolean usesService(Config config) {
+        return usesUrl(config) || !config.settings().list("discovery-endpoints").isEmpty();
+    }
+
+    private static boolean usesUrl(Config config) {
+        return !config.settings().text("discovery").isEmpty();
+    }
+
+    private static boolean usesSrv(Config config) {
+        return !config.settings().text("discovery-srv").isEmpty();
+    }
+
+    /// Returns the initial cluster and token of a new member: the discovered ones, or else the configured ones.
+    ///
+    /// @throws ClusterFullException if the service has all initial members already
+    public static Config.Bootstrap join(Config config) throws IOException {
+        if (usesSrv(config)) {
+            var members = new SrvDiscovery(config, InetAddress::getByName).join();
+            return new Config.Bootstrap(members, config.bootstrap().token());
+        }
+        if (!usesService(config)) {
+            return config.bootstrap();
+        }
+        if (config.clustering().beginning() == Beginning.JOIN) {
+            throw new IOException("discovery URL should not be set when joining existing initial cluster");
+        }
+        // The URL as it is spelled goes into every member ID.
+        var token = config.settings().text(usesUrl(config) ? "discovery" : "discovery-token");
+        var urls =
+                config.addresses().advertisePeer().stream().map(Url::toString).toList();
+        var self = new Registration(
+                MemberId.text(MemberId.founding(urls, token)),
+                urls.stream().map(url -> config.name() + "=" + url).collect(Collectors.joining(",")));
+        return new Config.Bootstrap(with(config, "join", rendezvous -> rendezvous.join(config.name(), self)), token);
+    }
+
+    /// Returns the initial cluster as `name=url,...` for a process that is no member: the discovered one, or else the
+    /// configured one. Nothing is registered.
+    public static String observe(Config config) throws IOException {
+        if (usesSrv(config)) {
+            return new SrvDiscovery(config, InetAddress::getByName).observe();
+        }
+        return usesService(config)
+                ? with(config, "get", Rendezvous::observe)
+                : config.bootstrap().initialCluster();
+    }
+
+    /// Returns the name that peers' certificates must have in place of their hosts, or "" for none. If any public CA is
+    /// trusted, only the domain's name shows that a forged SRV record has not led to somebody else's host.
+    public static String peerServerName(Config config) {
+        var peers = config.security().peers();
+        return peers.trust().isEmpty() && peers.authority().isEmpty() && !peers.auto()
+                ? config.settings().text("discovery-srv")
+                : "";
+    }
+
+    @FunctionalInterface
+    private interface Operation {
+        String run(Rendezvous rendezvous) throws IOException, InterruptedException;
+    }
+
+    private static String with(Config config, String verb, Operation operation) throws IOException {
+        var settings = config.settings();
+        try (var registry = usesUrl(config)
+                ? new V2Registry(settings.text("discovery"), settings.text("discovery-proxy"))
+                : new V3Registry(settings)) {
+            return operation.run(new Rendezvous(registry, Thread::sleep));
+        } catch (ClusterFullException full) {
+            throw full;
+        } catch (IOException failed) {
+            throw new IOException("failed to " + verb + " discovery cluster (" + failed.getMessage() + ")", failed);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("discovery was interrupted");
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.Config;
+import dev.cetera.discovery.Discovery;
+import dev.cetera.logs.Log;
+import dev.cetera.net.BindFailure;
+import dev.cetera.tls.ServerTls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.List;
+
+/// Runs discovery before a member starts, so that a failed discovery leaves no files. Stateless.
+final class DiscoveryStep {
+    private static final Log LOG = Log.of("etcdserver");
+
+    private DiscoveryStep() {}
+
+    /// Returns the configuration with the discovered initial cluster. A member that has a WAL skips discovery.
+    ///
+    /// @throws dev.cetera.discovery.ClusterFullException if the discovery service has all initial members already
+    static Config run(Config config) throws IOException {
+        if (!Discovery.isConfigured(config)) {
+            return config;
+        }
+        if (!Cetera.isNew(config)) {
+            LOG.warning("discovery token ignored since a cluster has already been initialized");
+            // As in etcd, peers' certificates are checked against their hosts from now on.
+            return config.toBuilder().set("discovery-srv", "").build();
+        }
+        if (Discovery.usesService(config)) {
+            checkCanStart(config);
+        }
+        return config.toBuilder().bootstrap(Discovery.join(config)).build();
+    }
+
+    /// A registration takes one of the cluster's places for good, so the commonest mistakes are reported before it.
+    private static void checkCanStart(Config config) throws IOException {
+        for (var side : List.of(config.security().peers(), config.security().clients())) {
+            if (!side.isEmpty()) {
+                ServerTls.checkFiles(side.certificate(), side.key());
+            }
+        }
+        if (config.settings().bool("socket-reuse-port")) {
+            return;
+        }
+        for (var urls :
+                List.of(config.addresses().listenPeer(), config.addresses().listenClient())) {
+            for (var url : urls) {
+                if (!url.isSocketFile()) {
+                    var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
+                    try (var socket = new ServerSocket()) {
+                        socket.bind(address);
+                    } catch (IOException failed) {
+                        throw new BindFailure("tcp", url.address(), failed);
+                    }
+                }
+            }
+        }
+    }
+}
