@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-ctl</artifactId>
   <name>Cetera ctl</name>
-  <description>The command line: etcdctl's v3 commands, flags, outputs and exit codes.</description>
+  <description>The command line: etcdctl's commands, flags, outputs and exit codes.</description>
   <dependencies>
     <dependency>
       <groupId>dev.cetera</groupId>
@@ -21,6 +21,10 @@
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-state</artifactId>
       <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.cetera</groupId>

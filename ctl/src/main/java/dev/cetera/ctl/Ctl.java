@@ -12,6 +12,7 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.session.Terminal;
+import dev.cetera.ctl.v2.V2Ctl;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.version.Feature;
 import java.io.IOException;
@@ -37,14 +38,11 @@ public final class Ctl {
 
     private int runUnflushed(List<String> arguments) {
         var api = terminal.environment().getOrDefault("ETCDCTL_API", "");
+        if (api.equals("2")) {
+            return new V2Ctl(terminal).run(arguments);
+        }
         if (!api.isEmpty() && !api.equals("3")) {
             terminal.err().println("unsupported API version " + api);
-            if (api.equals("2")) {
-                terminal.err()
-                        .println(
-                                "(" + Commands.PROGRAM
-                                        + " supports only the v3 commands; use etcdctl for v2. Unset ETCDCTL_API or set it to 3.)");
-            }
             return ExitCode.ERROR.code();
         }
         CommandLine<Session> line;

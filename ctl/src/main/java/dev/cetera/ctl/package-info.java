@@ -1,4 +1,4 @@
-/// `ceteractl`, which implements the v3 commands of etcdctl 3.3 on the JVM.
+/// `ceteractl`, which implements etcdctl on the JVM. The v2 commands are in [dev.cetera.ctl.v2].
 ///
 /// [Main] is the entry point. Start reading at [Ctl], which performs one invocation: it parses the command line
 /// ([dev.cetera.ctl.line]), runs the command ([dev.cetera.ctl.command]) in a session ([dev.cetera.ctl.session]), and

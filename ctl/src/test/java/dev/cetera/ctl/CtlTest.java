@@ -123,11 +123,9 @@ class CtlTest {
     }
 
     @Test
-    void theOldApiIsRefusedInEtcdctlsWordsAndExplained() {
-        var commandResult = CommandResult.line(Map.of("ETCDCTL_API", "2"), "get", "a");
-        assertThat(commandResult.code()).isEqualTo(1);
-        assertThat(commandResult.err())
-                .startsWith("unsupported API version 2\n(ceteractl supports only the v3 commands");
+    void theVariableSelectsTheApi() {
+        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "2"), "--version").out())
+                .endsWith("API version: 2\n");
         assertThat(CommandResult.line(Map.of("ETCDCTL_API", "5"), "get", "a").err())
                 .isEqualTo("unsupported API version 5\n");
         assertThat(CommandResult.line(Map.of("ETCDCTL_API", "3"), "version").code())

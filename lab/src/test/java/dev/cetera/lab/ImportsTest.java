@@ -25,7 +25,7 @@ class ImportsTest {
             client.ordering
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
-            ctl.command ctl
+            ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory discovery
             node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
             node.request node.runtime

@@ -41,6 +41,18 @@ public final class TlsContexts {
     /// @throws IllegalArgumentException if the files can't be used
     public static SSLContext context(
             @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key, Checks checks) {
+        return context(authorities, certificate, key, checks, "");
+    }
+
+    /// As above, for HTTP clients that cannot choose the name to verify.
+    ///
+    /// @param serverName the name that servers' certificates must have; empty for each server's host
+    public static SSLContext context(
+            @Nullable Path authorities,
+            @Nullable Path certificate,
+            @Nullable Path key,
+            Checks checks,
+            String serverName) {
         try {
             var context = SSLContext.getInstance("TLS");
             KeyManager[] keys = certificate == null || key == null
@@ -51,7 +63,8 @@ public final class TlsContexts {
                     };
             var files = authorities == null ? List.<Path>of() : List.of(authorities);
             var trust = new ServerTrustManager(
-                    checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)));
+                    checks == Checks.NONE ? null : new ReloadingValue<>(files, () -> trusting(authorities)),
+                    serverName);
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -220,7 +233,10 @@ public final class TlsContexts {
 
         private final @Nullable ReloadingValue<X509ExtendedTrustManager> authorities;
 
-        ServerTrustManager(@Nullable ReloadingValue<X509ExtendedTrustManager> authorities) {
+        private final String serverName;
+
+        ServerTrustManager(@Nullable ReloadingValue<X509ExtendedTrustManager> authorities, String serverName) {
+            this.serverName = serverName;
             this.authorities = authorities;
         }
 
@@ -232,8 +248,8 @@ public final class TlsContexts {
             if (authorities == null) {
                 return;
             }
-            var peer = engine.getPeerHost();
-            if (peer == null || peer.indexOf('_') < 0) {
+            var peer = serverName.isEmpty() ? engine.getPeerHost() : serverName;
+            if (peer == null || (serverName.isEmpty() && peer.indexOf('_') < 0)) {
                 authorities.get().checkServerTrusted(chain, exchange(chain[0], type), engine);
                 return;
             }

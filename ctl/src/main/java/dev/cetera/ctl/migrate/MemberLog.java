@@ -1,12 +1,15 @@
 package dev.cetera.ctl.migrate;
 
+import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.snap.Snapshots;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,13 +22,26 @@ import org.jspecify.annotations.Nullable;
 public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
     /// Reads both directories without changing them.
     public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory) throws IOException {
-        var marks = Wal.validSnapshots(disk, walDirectory);
-        var snapshot = new Snapshots(disk, snapDirectory, (level, text) -> {})
-                .newest(meta -> marks.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
+        var snapshot = newestSnapshot(disk, snapDirectory, Wal.validSnapshots(disk, walDirectory));
         var start = snapshot == null
                 ? Wal.SnapshotMark.NONE
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
         return new MemberLog(snapshot, Wal.read(disk, walDirectory, start));
+    }
+
+    /// Skips damaged files without renaming them, because a running member may be writing one.
+    private static @Nullable Snapshot newestSnapshot(Disk disk, Path directory, List<Wal.SnapshotMark> marks)
+            throws IOException {
+        var snapshots = new Snapshots(disk, directory, (_, _) -> {});
+        for (var mark : marks.reversed()) {
+            var file = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), SnapshotMeta.NONE.conf()));
+            try {
+                return Snapshots.load(disk, file);
+            } catch (NoSuchFileException | CorruptionException _) {
+                // The log may still reach back to an older one.
+            }
+        }
+        return null;
     }
 
     /// Decodes the entries that are not configuration changes.

@@ -66,7 +66,7 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
     }
 
     /// True if it is about keys of v3, which are in the database.
-    private static boolean apply(Entry entry, V2Store store, Members members, long unixNanos)
+    static boolean apply(Entry entry, V2Store store, Members members, long unixNanos)
             throws InvalidProtocolBufferException, MalformedException, V2FormatException {
         switch (entry.type()) {
             case CONF_CHANGE -> {

@@ -55,6 +55,20 @@ public final class Exec {
     public static Outcome run(Session session, List<String> command, Map<String, String> more)
             throws InterruptedException {
         session.terminal().out().flush();
+        try {
+            int code = start(command, more).waitFor();
+            return code > SIGNALED
+                    ? new Outcome(255, "signal: " + signal(code - SIGNALED))
+                    : new Outcome(code, code == 0 ? "" : "exit status " + code);
+        } catch (IOException e) {
+            return new Outcome(1, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Starts a program with additional variables.
+    ///
+    /// @throws IOException with Go's message, if it cannot be started
+    public static Process start(List<String> command, Map<String, String> more) throws IOException {
         // Java passes on nothing but text, and puts question marks for the rest, which are patterns for a shell.
         var builder = new ProcessBuilder(command.stream().map(RawText::text).toList())
                 .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
@@ -63,17 +77,14 @@ public final class Exec {
         restoreLocale(builder.environment());
         builder.environment().putAll(more);
         try {
-            int code = builder.start().waitFor();
-            return code > SIGNALED
-                    ? new Outcome(255, "signal: " + signal(code - SIGNALED))
-                    : new Outcome(code, code == 0 ? "" : "exit status " + code);
+            return builder.start();
         } catch (IOException e) {
             var program = command.getFirst();
-            return new Outcome(
-                    1,
+            throw new IOException(
                     program.contains("/")
                             ? "fork/exec " + program + ": no such file or directory"
-                            : "exec: " + GoStrconv.quote(program) + ": executable file not found in $PATH");
+                            : "exec: " + GoStrconv.quote(program) + ": executable file not found in $PATH",
+                    e);
         }
     }
 }

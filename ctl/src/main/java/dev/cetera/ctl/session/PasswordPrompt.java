@@ -9,11 +9,11 @@ import java.nio.charset.StandardCharsets;
 public final class PasswordPrompt {
     private final Terminal terminal;
 
-    PasswordPrompt(Terminal terminal) {
+    public PasswordPrompt(Terminal terminal) {
         this.terminal = terminal;
     }
 
-    String ask(String prompt) throws IOException {
+    public String ask(String prompt) throws IOException {
         var console = terminal.console().get();
         if (console.isPresent()) {
             // If the JVM takes a signal, this leaves a terminal that shows what is typed next.

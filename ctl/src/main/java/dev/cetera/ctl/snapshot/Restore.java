@@ -5,6 +5,7 @@ import dev.cetera.bolt.BoltOptions;
 import dev.cetera.bolt.BucketWriter;
 import dev.cetera.bolt.WriteTx;
 import dev.cetera.cluster.InitialCluster.Resolved;
+import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
@@ -52,21 +53,7 @@ public record Restore(
         Bolt.view(disk, snapDirectory.resolve("db")).close();
         try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
-            clear(bucket(tx, Bucket.MEMBERS));
-            clear(bucket(tx, Bucket.MEMBERS_REMOVED));
-            // From etcd 3.6 on, these rows are the membership.
-            for (var member : founding.members()) {
-                bucket(tx, Bucket.MEMBERS).put(utf8(MemberId.text(member.id())), utf8(member.json()));
-            }
-            var meta = bucket(tx, Bucket.META);
-            meta.put(
-                    MetaKey.CONSISTENT_INDEX.bytes(),
-                    bigEndian(founding.members().size()));
-            // These two keys mark a backend as one of etcd 3.5 or later, so an older snapshot does not get them.
-            if (meta.get(MetaKey.TERM.bytes()) != null) {
-                meta.put(MetaKey.TERM.bytes(), bigEndian(TERM));
-                meta.put(MetaKey.CONF_STATE.bytes(), utf8(confStateJson()));
-            }
+            resetCluster(tx, founding.members(), founding.members().size(), TERM);
             if (revisionBump > 0) {
                 bumpRevision(tx);
             }
@@ -74,8 +61,25 @@ public record Restore(
         }
     }
 
-    private String confStateJson() {
-        return founding.members().stream()
+    /// Gives a backend the members of a new cluster, and a position in that cluster's log.
+    public static void resetCluster(WriteTx tx, List<Member> members, long index, long term) throws IOException {
+        clear(bucket(tx, Bucket.MEMBERS));
+        clear(bucket(tx, Bucket.MEMBERS_REMOVED));
+        // From etcd 3.6 on, these rows are the membership.
+        for (var member : members) {
+            bucket(tx, Bucket.MEMBERS).put(utf8(MemberId.text(member.id())), utf8(member.json()));
+        }
+        var meta = bucket(tx, Bucket.META);
+        meta.put(MetaKey.CONSISTENT_INDEX.bytes(), bigEndian(index));
+        // These two keys mark a backend as one of etcd 3.5 or later, so an older snapshot does not get them.
+        if (meta.get(MetaKey.TERM.bytes()) != null) {
+            meta.put(MetaKey.TERM.bytes(), bigEndian(term));
+            meta.put(MetaKey.CONF_STATE.bytes(), utf8(confStateJson(members)));
+        }
+    }
+
+    private static String confStateJson(List<Member> members) {
+        return members.stream()
                 .map(member -> Long.toUnsignedString(member.id()))
                 .collect(Collectors.joining(",", "{\"voters\":[", "],\"auto_leave\":false}"));
     }

@@ -64,13 +64,17 @@ final class CommandLines {
     }
 
     Result ceteractl(Line line) {
+        return ceteractl(Map.of("ETCDCTL_API", "3"), line);
+    }
+
+    Result ceteractl(Map<String, String> environment, Line line) {
         var out = new ByteArrayOutputStream();
         var err = new ByteArrayOutputStream();
         var terminal = new Terminal(
                 new ByteArrayInputStream(line.input().getBytes(StandardCharsets.UTF_8)),
                 new PrintStream(out, false, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
-                Map.of("ETCDCTL_API", "3"),
+                environment,
                 Optional::empty,
                 _ -> {},
                 () -> WIDTH);

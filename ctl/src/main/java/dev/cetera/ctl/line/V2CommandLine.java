@@ -1,0 +1,125 @@
+package dev.cetera.ctl.line;
+
+import dev.cetera.golang.GoStrconv;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A command line parsed by the rules of etcdctl's v2 mode, which are those of Go's `flag` package: one dash equals
+/// two, letters cannot be combined, and commands cannot be abbreviated.
+///
+/// Global flags precede the command. The command's own flags may also follow its arguments. Confined to one thread.
+///
+/// @param command the command to run; a group if the line names none of its commands
+/// @param flags the values of the command's own flags
+/// @param arguments the remaining words, as [dev.cetera.golang.RawText]
+public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, List<String> arguments) {
+    /// Accepted by every command.
+    public static final Flag HELP = Flag.bool("help", false, "show help").or("h");
+
+    /// An invalid flag, with the command whose help page applies.
+    public static final class BadFlagException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final transient Command<?> command;
+
+        BadFlagException(Command<?> command, String message) {
+            super(message);
+            this.command = command;
+        }
+
+        public Command<?> command() {
+            return command;
+        }
+    }
+
+    public static <S> V2CommandLine<S> read(Command<S> root, List<String> words) throws BadFlagException {
+        var globals = flagsOf(root);
+        var line = new V2CommandLine<>(root, globals, globals, parse(root, globals, words));
+        while (!line.flags.is(HELP.name()) && !line.arguments.isEmpty()) {
+            var child = child(line.command, line.arguments.getFirst());
+            if (child == null) {
+                break;
+            }
+            var rest = line.arguments.subList(1, line.arguments.size());
+            var flags = flagsOf(child);
+            var arguments = parse(child, flags, child.action() == null ? rest : flagsFirst(rest));
+            line = new V2CommandLine<>(child, globals, flags, arguments);
+        }
+        return line;
+    }
+
+    /// Returns the command of exactly this name in a group.
+    public static <S> @Nullable Command<S> child(Command<S> group, String name) {
+        return group.children().stream()
+                .filter(child -> child.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static List<Flag> accepted(Command<?> command) {
+        var all = new ArrayList<>(command.ownFlags());
+        all.add(HELP);
+        return all;
+    }
+
+    private static Flags flagsOf(Command<?> command) {
+        return new Flags(accepted(command));
+    }
+
+    /// Moves the words from the first flag up to `--` before the leading arguments.
+    private static List<String> flagsFirst(List<String> words) {
+        int end = words.contains("--") ? words.indexOf("--") : words.size();
+        int first = 0;
+        while (first < end && !isFlag(words.get(first))) {
+            first++;
+        }
+        var moved = new ArrayList<>(words.subList(first, end));
+        moved.addAll(words.subList(0, first));
+        moved.addAll(words.subList(end, words.size()));
+        return moved;
+    }
+
+    private static boolean isFlag(String word) {
+        return word.length() > 1 && word.startsWith("-");
+    }
+
+    /// Reads the leading flags and returns the words after them.
+    private static List<String> parse(Command<?> command, Flags flags, List<String> words) throws BadFlagException {
+        var spellings = new HashMap<Flag, String>();
+        int next = 0;
+        while (next < words.size() && isFlag(words.get(next))) {
+            var word = words.get(next++);
+            if (word.equals("--")) {
+                break;
+            }
+            var parts = word.substring(word.startsWith("--") ? 2 : 1).split("=", 2);
+            var name = parts[0];
+            if (name.isEmpty() || name.startsWith("-")) {
+                throw new BadFlagException(command, "bad flag syntax: " + word);
+            }
+            var flag = accepted(command).stream()
+                    .filter(each -> each.name().equals(name) || each.shorthand().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> new BadFlagException(command, "flag provided but not defined: -" + name));
+            if (!spellings.computeIfAbsent(flag, _ -> name).equals(name)) {
+                throw new BadFlagException(
+                        command, "Cannot use two forms of the same flag: " + flag.shorthand() + " " + flag.name());
+            }
+            boolean isBoolean = flag.kind() == Flag.Kind.BOOL;
+            if (parts.length == 1 && !isBoolean && next == words.size()) {
+                throw new BadFlagException(command, "flag needs an argument: -" + name);
+            }
+            var value = parts.length == 2 ? parts[1] : isBoolean ? "true" : words.get(next++);
+            try {
+                flags.give(flag, value);
+            } catch (IllegalArgumentException invalid) {
+                var what = isBoolean ? "invalid boolean value %s for -%s: " : "invalid value %s for flag -%s: ";
+                var why = invalid instanceof GoStrconv.RangeException ? "value out of range" : "parse error";
+                throw new BadFlagException(command, what.formatted(GoStrconv.quote(value), name) + why);
+            }
+        }
+        return words.subList(next, words.size());
+    }
+}

@@ -1,0 +1,201 @@
+package dev.cetera.ctl.v2;
+
+import dev.cetera.ctl.v2.V2Request.Kind;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.channels.UnresolvedAddressException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Sends v2 requests to the endpoints in random order, and stays with the first one that responds without a 5xx status.
+/// Confined to one thread.
+final class V2Client implements AutoCloseable {
+    /// @param authorization the header's value; empty for none
+    /// @param headerTimeout for one endpoint's response to begin; not positive for none
+    /// @param totalTimeout for one request on all endpoints together
+    /// @param trace receives each request as a curl command
+    record Options(String authorization, Duration headerTimeout, Duration totalTimeout, Consumer<String> trace) {}
+
+    /// The total timeout has passed.
+    static final class DeadlineException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        DeadlineException() {
+            super("context deadline exceeded");
+        }
+    }
+
+    /// Every endpoint has failed.
+    static final class UnavailableException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final transient List<IOException> errors;
+
+        UnavailableException(List<IOException> errors) {
+            super("client: etcd cluster is unavailable or misconfigured" + numbered("; ", errors));
+            this.errors = List.copyOf(errors);
+        }
+
+        String details() {
+            return numbered("", errors);
+        }
+
+        boolean reachedNone() {
+            return errors.stream().allMatch(ConnectException.class::isInstance);
+        }
+
+        private static String numbered(String prefix, List<IOException> errors) {
+            return IntStream.range(0, errors.size())
+                    .mapToObj(i -> prefix + "error #" + i + ": " + errors.get(i).getMessage() + "\n")
+                    .collect(Collectors.joining());
+        }
+    }
+
+    private final HttpClient http;
+    private final Options options;
+    private final List<String> endpoints = new ArrayList<>();
+
+    V2Client(HttpClient http, Options options) {
+        this.http = http;
+        this.options = options;
+    }
+
+    List<String> endpoints() {
+        return List.copyOf(endpoints);
+    }
+
+    void use(List<String> urls) {
+        endpoints.clear();
+        endpoints.addAll(urls);
+        Collections.shuffle(endpoints);
+    }
+
+    V2Response send(V2Request request) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
+        var errors = new ArrayList<IOException>();
+        for (var endpoint : endpoints()) {
+            try {
+                var response = exchange(endpoint, request, options.authorization(), startNanos);
+                if (response.status() < 500) {
+                    return response;
+                }
+                errors.add(serverError(endpoint, response.status()));
+            } catch (DeadlineException late) {
+                throw late;
+            } catch (IOException failed) {
+                errors.add(failed);
+            }
+            Collections.rotate(endpoints, -1);
+            if (request.kind() == Kind.ONCE && !(errors.getLast() instanceof ConnectException)) {
+                break;
+            }
+        }
+        throw request.kind() == Kind.ONCE ? errors.getLast() : new UnavailableException(errors);
+    }
+
+    /// Sends a request to one URL, without credentials, and returns any status.
+    V2Response probe(String endpoint, V2Request request) throws IOException, InterruptedException {
+        return exchange(endpoint, request, "", System.nanoTime());
+    }
+
+    private static IOException serverError(String endpoint, int status) {
+        var problem = switch (status) {
+            case 500, 503 -> "has no leader";
+            case 501 -> "returns server error [Not Implemented]";
+            case 502 -> "returns server error [Bad Gateway]";
+            case 504 -> "returns server error [Gateway Timeout]";
+            default -> "returns server error [" + status + "]";
+        };
+        return new IOException("client: etcd member " + endpoint + " " + problem);
+    }
+
+    private V2Response exchange(String endpoint, V2Request request, String authorization, long startNanos)
+            throws IOException, InterruptedException {
+        var builder = builder(endpoint, request);
+        if (!authorization.isEmpty()) {
+            builder.header("Authorization", authorization);
+        }
+        long leftNanos = request.kind() == Kind.WATCH
+                ? Long.MAX_VALUE
+                : options.totalTimeout().toNanos() - (System.nanoTime() - startNanos);
+        if (leftNanos <= 0) {
+            throw new DeadlineException();
+        }
+        var pending = http.sendAsync(builder.build(), HttpResponse.BodyHandlers.ofString());
+        try {
+            var response = pending.get(leftNanos, TimeUnit.NANOSECONDS);
+            var index = response.headers().firstValue("X-Etcd-Index").orElse("0");
+            return new V2Response(response.statusCode(), index, response.body());
+        } catch (TimeoutException _) {
+            throw new DeadlineException();
+        } catch (ExecutionException failed) {
+            throw translate(endpoint, Objects.requireNonNullElse(failed.getCause(), failed));
+        } finally {
+            pending.cancel(true);
+        }
+    }
+
+    private HttpRequest.Builder builder(String endpoint, V2Request request) throws IOException {
+        var url = endpoint.replaceFirst("/+$", "") + request.target();
+        var data = request.contentType().isEmpty() ? "" : " -d " + GoStrconv.quote(request.body());
+        options.trace().accept("cURL Command: curl -X " + request.method() + " " + url + data);
+        HttpRequest.Builder builder;
+        try {
+            builder = HttpRequest.newBuilder(URI.create(url));
+        } catch (IllegalArgumentException _) {
+            throw new ConnectException(
+                    "unsupported endpoint " + GoStrconv.quote(endpoint) + ", expected http[s]://HOST:PORT");
+        }
+        builder.method(request.method(), HttpRequest.BodyPublishers.ofString(request.body()));
+        if (!request.contentType().isEmpty()) {
+            builder.header("Content-Type", request.contentType());
+        }
+        if (request.kind() != Kind.WATCH && options.headerTimeout().isPositive()) {
+            builder.timeout(options.headerTimeout());
+        }
+        return builder;
+    }
+
+    /// Into Go's texts. The result is a [ConnectException] only if the request was not sent.
+    private static IOException translate(String endpoint, Throwable failure) {
+        var root = rootCause(failure);
+        var uri = URI.create(endpoint);
+        return switch (failure) {
+            case HttpConnectTimeoutException _ ->
+                new ConnectException("dial tcp " + uri.getAuthority() + ": i/o timeout");
+            case HttpTimeoutException _ -> new IOException("client: endpoint " + endpoint + " exceeded header timeout");
+            case ConnectException _
+            when root instanceof UnresolvedAddressException ->
+                new ConnectException("dial tcp: lookup " + uri.getHost() + ": no such host");
+            case ConnectException _ ->
+                new ConnectException("dial tcp " + uri.getAuthority() + ": connect: "
+                        + Objects.requireNonNullElse(root.getMessage(), "connection refused"));
+            default -> new IOException(Objects.requireNonNullElse(failure.getMessage(), failure.toString()), failure);
+        };
+    }
+
+    private static Throwable rootCause(Throwable failure) {
+        return failure.getCause() == null ? failure : rootCause(failure.getCause());
+    }
+
+    @Override
+    public void close() {
+        http.shutdownNow();
+    }
+}

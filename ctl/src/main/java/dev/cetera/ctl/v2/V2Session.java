@@ -1,0 +1,268 @@
+package dev.cetera.ctl.v2;
+
+import dev.cetera.client.transport.SrvRecord;
+import dev.cetera.client.transport.TlsContexts;
+import dev.cetera.ctl.line.Flag;
+import dev.cetera.ctl.line.Flags;
+import dev.cetera.ctl.line.V2CommandLine;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InterruptibleWait;
+import dev.cetera.ctl.session.PasswordPrompt;
+import dev.cetera.ctl.session.Terminal;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.golang.RawText;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/// The context of one v2 command: its arguments, the terminal, and the client that the global flags and their variables
+/// describe. Confined to the thread that runs the command.
+final class V2Session implements AutoCloseable {
+    private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
+
+    static final List<Flag> FLAGS = List.of(
+            Flag.bool("debug", false, "print each request as a curl command"),
+            Flag.bool("no-sync", false, "use the given endpoints instead of those that the members advertise"),
+            Flag.text("output", "simple", "output format: simple, extended or json")
+                    .or("o"),
+            Flag.text("discovery-srv", "", "domain whose SRV records name the endpoints")
+                    .or("D"),
+            Flag.bool("insecure-discovery", false, "also use discovered endpoints without TLS"),
+            Flag.text("peers", "", "old name of --endpoints").or("C"),
+            Flag.text("endpoint", "", "old name of --endpoints"),
+            Flag.text("endpoints", "", "comma-separated client URLs (default: " + DEFAULT_ENDPOINTS + ")"),
+            Flag.text("cert-file", "", "client certificate"),
+            Flag.text("key-file", "", "private key of the client certificate"),
+            Flag.text("ca-file", "", "CA certificates that verify the members"),
+            Flag.text("username", "", "name[:password]; prompts if the password is omitted")
+                    .or("u"),
+            Flag.duration("timeout", "2s", "time for one endpoint to begin its response"),
+            Flag.duration("total-timeout", "5s", "time for a request on all endpoints, except a watch"),
+            Flag.bool("version", false, "print the version").or("v"));
+
+    private final V2CommandLine<V2Session> line;
+    private final Terminal terminal;
+    private @Nullable V2Client client;
+
+    V2Session(V2CommandLine<V2Session> line, Terminal terminal) {
+        this.line = line;
+        this.terminal = terminal;
+    }
+
+    Terminal terminal() {
+        return terminal;
+    }
+
+    Flags flags() {
+        return line.flags();
+    }
+
+    List<String> arguments() {
+        return line.arguments();
+    }
+
+    /// Returns the arguments, or fails with `complaint` if there are not exactly `count`.
+    List<String> arguments(int count, String complaint) throws IOException {
+        if (arguments().size() != count) {
+            throw new IOException(complaint);
+        }
+        return arguments();
+    }
+
+    void noArguments() throws IOException {
+        var _ = arguments(0, "No arguments accepted");
+    }
+
+    String format() {
+        return line.globals().text("output");
+    }
+
+    void println(String text) {
+        terminal.out().println(text);
+    }
+
+    /// Flushes the output of a command that continues.
+    ///
+    /// @throws CommandException if the output is closed
+    void flush() throws CommandException {
+        if (terminal.out().checkError()) {
+            throw CommandException.told(ExitCode.UNREAD);
+        }
+    }
+
+    /// Runs a loop that a signal ends successfully.
+    void untilSignal(InterruptibleWait.Step<Boolean> loop) throws IOException, CommandException {
+        try {
+            var _ = InterruptibleWait.interruptibly(loop);
+        } catch (InterruptedException _) {
+            terminal.out().flush();
+        }
+    }
+
+    /// Splits `name:password`, or prompts for the password.
+    List<String> credentials(String given, String prompt) throws IOException {
+        return given.contains(":") ? List.of(given.split(":", 2)) : List.of(given, password(prompt));
+    }
+
+    String password(String prompt) throws IOException {
+        return new PasswordPrompt(terminal).ask(prompt);
+    }
+
+    V2Response send(V2Request request) throws IOException, InterruptedException {
+        return client().send(request);
+    }
+
+    /// Returns the client, which uses the members' advertised URLs unless `--no-sync` is given.
+    V2Client client() throws IOException, InterruptedException {
+        if (client != null) {
+            return client;
+        }
+        var created = create();
+        if (!line.globals().is("no-sync")) {
+            debug("start to sync cluster using endpoints(" + String.join(",", created.endpoints()) + ")");
+            sync(created);
+            debug("got endpoints(" + String.join(",", created.endpoints()) + ") after sync");
+        }
+        return described(created);
+    }
+
+    V2Client clientWithoutSync() throws IOException {
+        return described(create());
+    }
+
+    private V2Client described(V2Client created) {
+        debug("Cluster-Endpoints: " + String.join(", ", created.endpoints()));
+        return created;
+    }
+
+    private void sync(V2Client created) throws ExitException, InterruptedException {
+        List<String> urls;
+        try {
+            urls = MemberCommands.list(created).stream()
+                    .flatMap(member -> member.clientURLs().stream())
+                    .toList();
+        } catch (IOException failed) {
+            if (failed instanceof V2Client.DeadlineException
+                    || (failed instanceof V2Client.UnavailableException unavailable && unavailable.reachedNone())) {
+                throw ExitException.error(ExitException.BAD_CONNECTION, failed);
+            }
+            return; // the given endpoints may serve the command all the same
+        }
+        if (urls.isEmpty()) {
+            terminal.err().println("etcd cluster has no published client endpoints.");
+            terminal.err()
+                    .println("Try '--no-sync' if you want to access non-published client endpoints("
+                            + String.join(",", created.endpoints()) + ").");
+            throw ExitException.error(ExitException.SERVER_ERROR, new IOException("client: no endpoints available"));
+        }
+        created.use(urls);
+    }
+
+    private V2Client create() throws IOException {
+        var endpoints = endpoints();
+        var totalTimeout = line.globals().duration("total-timeout");
+        var options =
+                new V2Client.Options(authorization(), line.globals().duration("timeout"), totalTimeout, this::debug);
+        var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls());
+        if (totalTimeout.isPositive()) {
+            http.connectTimeout(totalTimeout);
+        }
+        var created = new V2Client(http.build(), options);
+        created.use(endpoints);
+        client = created;
+        return created;
+    }
+
+    private List<String> endpoints() throws IOException {
+        var discovered = discovered();
+        if (!discovered.isEmpty()) {
+            return discovered;
+        }
+        var given = Stream.of("endpoints", "endpoint", "peers")
+                .map(this::setting)
+                .filter(value -> !value.isEmpty())
+                .findFirst()
+                .orElse(DEFAULT_ENDPOINTS);
+        return Stream.of(given.split(",", -1))
+                .map(url -> url.contains("://") ? url : "http://" + url)
+                .toList();
+    }
+
+    private List<String> discovered() throws IOException {
+        var domain = setting("discovery-srv");
+        var urls = new ArrayList<String>();
+        for (var record : domain.isEmpty() ? List.<SrvRecord>of() : SrvRecord.clients(domain, "")) {
+            if (record.scheme().equals("https") || isDiscoveryInsecure()) {
+                urls.add(record.url());
+            } else {
+                terminal.err().println("ignoring discovered insecure endpoint " + GoStrconv.quote(record.url()));
+            }
+        }
+        return urls;
+    }
+
+    private boolean isDiscoveryInsecure() {
+        return line.globals().is("insecure-discovery")
+                || !variable("insecure-discovery").isEmpty();
+    }
+
+    private SSLContext tls() throws IOException {
+        var certificate = path("cert-file");
+        var key = path("key-file");
+        if ((certificate == null) != (key == null)) {
+            throw new IOException("KeyFile and CertFile must both be present[key: " + setting("key-file") + ", cert: "
+                    + setting("cert-file") + "]");
+        }
+        // SRV records can be forged, so the members must prove that they belong to the domain.
+        var serverName = isDiscoveryInsecure() ? "" : setting("discovery-srv");
+        try {
+            return TlsContexts.context(path("ca-file"), certificate, key, TlsContexts.Checks.ALL, serverName);
+        } catch (IllegalArgumentException unusable) {
+            throw new IOException(unusable.getMessage(), unusable);
+        }
+    }
+
+    private @Nullable Path path(String flag) {
+        return setting(flag).isEmpty() ? null : Path.of(setting(flag));
+    }
+
+    private String authorization() throws IOException {
+        if (setting("username").isEmpty()) {
+            return "";
+        }
+        var both = String.join(":", credentials(setting("username"), "Password: "));
+        return "Basic " + Base64.getEncoder().encodeToString(RawText.bytes(both).toByteArray());
+    }
+
+    /// Returns a global flag, or its variable if the flag is empty.
+    private String setting(String flag) {
+        var given = line.globals().text(flag);
+        return given.isEmpty() ? variable(flag) : given;
+    }
+
+    private String variable(String flag) {
+        var name = "ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
+        return terminal.environment().getOrDefault(name, "");
+    }
+
+    private void debug(String text) {
+        if (line.globals().is("debug")) {
+            terminal.err().println(text);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (client != null) {
+            client.close();
+        }
+    }
+}
