@@ -16,7 +16,21 @@ public final class GoJson {
 
     /// Appends a string with its quotes.
     public static StringBuilder quote(StringBuilder out, String text) {
-        out.append('"');
+        return escape(out.append('"'), text).append('"');
+    }
+
+    /// Returns an upper bound of the bytes that [#escape(StringBuilder, String)] yields in UTF-8.
+    public static long escapedLength(String text) {
+        long length = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            length += c == '"' || c == '\\' || c == '\n' ? 2 : mustEscape(c) ? 6 : c < 0x80 ? 1 : 3;
+        }
+        return length;
+    }
+
+    /// Appends a string without quotes.
+    public static StringBuilder escape(StringBuilder out, String text) {
         int plain = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -28,7 +42,7 @@ public final class GoJson {
                 plain = i + 1;
             }
         }
-        return out.append(text, plain, text.length()).append('"');
+        return out.append(text, plain, text.length());
     }
 
     private static boolean mustEscape(char c) {

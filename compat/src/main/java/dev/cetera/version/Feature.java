@@ -167,6 +167,12 @@ public enum Feature {
     /// RoleGet shows one permission for all keys as that of the role root.
     ROOT_ROLE_PERMISSION(since("3.6.0")),
 
+    /// The v2 API is served with `--enable-v2`.
+    V2_API(before("3.6.0")),
+
+    /// `--enable-v2` is on by default.
+    V2_API_BY_DEFAULT(before("3.4.0")),
+
     /// The gateway serves `/v3beta` as `/v3`, and its errors have the field order of etcd's own builds.
     GATEWAY_V3(since("3.4.0")),
 

@@ -7,6 +7,7 @@ import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
+import dev.cetera.v2.V2Outcome;
 import org.jspecify.annotations.Nullable;
 
 /// The effects of one applied entry that the caller of the state machine must act on.
@@ -40,7 +41,7 @@ public sealed interface ApplyResult {
     record Revoked(long id, Outcome<? extends Message> outcome, long lease) implements ApplyResult {}
 
     /// The result of a v2 request. Such requests also carry member attributes and the cluster version.
-    record V2Applied(long id) implements ApplyResult {}
+    record V2Applied(long id, V2Outcome outcome) implements ApplyResult {}
 
     /// A v3 request that sets member attributes, the cluster version or the downgrade.
     record ClusterRequest(long id, Outcome<? extends Message> outcome) implements ApplyResult {}

@@ -13,6 +13,7 @@ import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
 import dev.cetera.v2.V2FormatException;
+import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
@@ -128,9 +129,9 @@ final class MembershipApplier {
     ApplyResult legacy(Entry entry, Request request, long nowUnixNanos) throws IOException {
         sawVersion(Members.versionSetBy(new EntryPayload.V2(request)));
         if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
-            var _ = legacy.apply(request, nowUnixNanos);
+            return new ApplyResult.V2Applied(request.getID(), legacy.apply(request, nowUnixNanos));
         }
-        return new ApplyResult.V2Applied(request.getID());
+        return new ApplyResult.V2Applied(request.getID(), new V2Outcome.Silent());
     }
 
     /// A v3 request that [concerns][Members#concerns] the membership.

@@ -45,6 +45,7 @@ import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.Replacement;
 import dev.cetera.v2.V2FormatException;
+import dev.cetera.v2.V2Reader;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
@@ -121,7 +122,7 @@ public final class StateMachine {
         this.members = members;
         this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
         this.quota = quota;
-        this.memory = new StateMemory(memoryBytes, store, lessor, authStore);
+        this.memory = new StateMemory(memoryBytes, store, lessor, authStore, legacy);
         this.budget = budget;
         this.txnApplier = new TxnApplier(lessor, budget);
         this.release = release;
@@ -236,6 +237,10 @@ public final class StateMachine {
 
     public Quota quota() {
         return quota;
+    }
+
+    public V2Reader v2() {
+        return legacy;
     }
 
     /// The legacy tree as a snapshot carries it: members, cluster version and the keys of the v2 API.

@@ -2,6 +2,7 @@ package dev.cetera.apply;
 
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthSnapshot;
@@ -9,9 +10,10 @@ import dev.cetera.auth.AuthStore;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.IndexSize;
 import dev.cetera.mvcc.Store;
+import dev.cetera.v2.V2Store;
 import java.util.List;
 
-/// Estimates the heap usage of the replicated state: the key index, leases, users and roles.
+/// Estimates the heap usage of the replicated state: the key index, leases, users and roles, and the v2 store.
 ///
 /// The figures differ between members, so they may decide whether a request is proposed but never how it is applied.
 ///
@@ -21,12 +23,14 @@ public final class StateMemory {
     private final Store store;
     private final Lessor lessor;
     private final AuthStore authStore;
+    private final V2Store v2Store;
 
-    StateMemory(long limitBytes, Store store, Lessor lessor, AuthStore authStore) {
+    StateMemory(long limitBytes, Store store, Lessor lessor, AuthStore authStore, V2Store v2Store) {
         this.limitBytes = limitBytes;
         this.store = store;
         this.lessor = lessor;
         this.authStore = authStore;
+        this.v2Store = v2Store;
     }
 
     public long limitBytes() {
@@ -34,7 +38,12 @@ public final class StateMemory {
     }
 
     public long usedBytes() {
-        return store.indexBytes() + lessor.bytes() + authStore.now().bytes();
+        return store.indexBytes() + lessor.bytes() + authStore.now().bytes() + v2Store.bytes();
+    }
+
+    /// Returns what applying a v2 request now would add to [#usedBytes].
+    public long growth(Request request) {
+        return v2Store.growth(request);
     }
 
     /// Returns the most that applying a request adds to [#usedBytes]. Returns 0 for requests that must succeed at the

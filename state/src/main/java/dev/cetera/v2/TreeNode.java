@@ -1,58 +1,81 @@
 package dev.cetera.v2;
 
-import dev.cetera.golang.RawText;
+import dev.cetera.golang.GoJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A file or directory of the tree. Confined to the thread of its [V2Store].
+/// A file or directory of the v2 store. Immutable: a change copies the directories above it, so a reader keeps a
+/// consistent version without a lock.
 ///
 /// Users choose how deep the tree is, so nothing here recurses.
 final class TreeNode {
+    /// A node's objects on the heap, and its field names in a snapshot.
+    private static final long NODE_BYTES = 400;
+
+    /// A path or value is on the heap, in the JSON of a snapshot, and in the file image of that snapshot.
+    private static final long COPIES = 3;
+
     final String path;
     final long createdIndex;
-
-    /// By name, in Go's order of keys; null for a file.
-    final @Nullable Map<String, TreeNode> children;
-
-    @Nullable
-    TreeNode parent;
-
-    long modifiedIndex;
+    final long modifiedIndex;
 
     /// Empty for a directory.
-    String value;
+    final String value;
 
-    /// Null for a permanent node. While a node is in the tree, changed only together with the store's queue of
-    /// expirations.
-    @Nullable
-    Instant expiration;
+    /// Null for a permanent node.
+    final @Nullable Instant expiration;
 
-    private TreeNode(String path, String value, @Nullable Map<String, TreeNode> children, long index) {
+    /// Null for a file.
+    final @Nullable Children children;
+
+    /// The sum of [#bytes(String, String)] over this node and all below it.
+    final long bytes;
+
+    private TreeNode(
+            String path,
+            long createdIndex,
+            long modifiedIndex,
+            String value,
+            @Nullable Instant expiration,
+            @Nullable Children children,
+            long bytes) {
         this.path = path;
+        this.createdIndex = createdIndex;
+        this.modifiedIndex = modifiedIndex;
         this.value = value;
+        this.expiration = expiration;
         this.children = children;
-        this.createdIndex = index;
-        this.modifiedIndex = index;
+        this.bytes = bytes;
     }
 
     static TreeNode file(String path, String value, long index) {
-        return new TreeNode(path, value, null, index);
+        return new TreeNode(path, index, index, value, null, null, bytes(path, value));
     }
 
     static TreeNode directory(String path, long index) {
-        return new TreeNode(path, "", new TreeMap<>(RawText::compare), index);
+        return new TreeNode(path, index, index, "", null, Children.NONE, bytes(path, ""));
+    }
+
+    /// Estimates the heap that one node needs while a snapshot is taken.
+    static long bytes(String path, String value) {
+        return bytes(GoJson.escapedLength(path) + GoJson.escapedLength(value));
+    }
+
+    static long bytes(long jsonLength) {
+        return NODE_BYTES + COPIES * jsonLength;
     }
 
     boolean isDirectory() {
         return children != null;
+    }
+
+    boolean hasChildren() {
+        return children != null && !children.isEmpty();
     }
 
     String name() {
@@ -60,30 +83,56 @@ final class TreeNode {
     }
 
     boolean hidden() {
-        return name().startsWith("_");
+        return path.startsWith("_", path.lastIndexOf('/') + 1);
     }
 
     @Nullable
     TreeNode child(String name) {
-        return children == null ? null : children.get(name);
+        return children == null ? null : children.get(V2Path.child(path, name));
     }
 
-    void add(TreeNode child) {
-        if (children == null) {
-            throw new IllegalStateException(path + " is a file");
+    TreeNode withExpiration(@Nullable Instant time) {
+        return new TreeNode(path, createdIndex, modifiedIndex, value, time, children, bytes);
+    }
+
+    TreeNode withModifiedIndex(long index) {
+        return new TreeNode(path, createdIndex, index, value, expiration, children, bytes);
+    }
+
+    /// Adds a child to this directory, or replaces the one with the same path.
+    TreeNode with(TreeNode child) {
+        return withChildren(Objects.requireNonNull(children, path).with(child), child.path, child.bytes);
+    }
+
+    TreeNode without(String childPath) {
+        return withChildren(Objects.requireNonNull(children, path).without(childPath), childPath, 0);
+    }
+
+    private TreeNode withChildren(Children changed, String childPath, long childBytes) {
+        var old = Objects.requireNonNull(children).get(childPath);
+        long total = bytes + childBytes - (old == null ? 0 : old.bytes);
+        return new TreeNode(path, createdIndex, modifiedIndex, value, expiration, changed, total);
+    }
+
+    /// Returns this root with one directory changed.
+    ///
+    /// @param index for the directories on the path that have to be created
+    TreeNode update(V2Path directory, long index, UnaryOperator<TreeNode> change) {
+        var ancestors = new ArrayDeque<TreeNode>();
+        var node = this;
+        for (var name : directory.names()) {
+            ancestors.push(node);
+            var child = node.child(name);
+            node = child != null ? child : directory(V2Path.child(node.path, name), index);
         }
-        children.put(child.name(), child);
-        child.parent = this;
-    }
-
-    void detach() {
-        if (parent != null && parent.children != null) {
-            parent.children.remove(name());
-            parent = null;
+        node = change.apply(node);
+        while (!ancestors.isEmpty()) {
+            node = ancestors.pop().with(node);
         }
+        return node;
     }
 
-    /// This node and all below it, parents first.
+    /// Visits this node and all below it, parents first.
     void walk(Consumer<TreeNode> visitor) {
         var left = new ArrayDeque<TreeNode>();
         left.push(this);
@@ -91,82 +140,26 @@ final class TreeNode {
             var node = left.pop();
             visitor.accept(node);
             if (node.children != null) {
-                node.children.values().forEach(left::push);
+                node.children.forEach(left::push);
             }
         }
     }
 
-    /// As clients see it, without children.
+    /// Returns the node as clients see it, without children.
     V2Node view(Instant now) {
-        return viewOver(null, now);
-    }
-
-    private V2Node viewOver(@Nullable List<V2Node> nodes, Instant now) {
         return new V2Node(
                 path,
                 isDirectory() ? null : value,
                 isDirectory(),
                 expiration,
                 ttlSeconds(now),
-                nodes,
+                null,
                 modifiedIndex,
                 createdIndex);
     }
 
-    /// As clients see it, with what is below as far as asked.
-    V2Node view(V2Store.Depth depth, Instant now) {
-        if (children == null) {
-            return view(now);
-        }
-        return switch (depth) {
-            case CHILDREN -> {
-                var nodes = new ArrayList<V2Node>();
-                for (var child : children.values()) {
-                    if (!child.hidden()) {
-                        nodes.add(child.view(now));
-                    }
-                }
-                yield viewOver(nodes, now);
-            }
-            case TREE -> viewTree(children, now);
-        };
-    }
-
-    /// A directory whose view is being put together.
-    private record Open(TreeNode directory, Iterator<TreeNode> left, List<V2Node> done) {
-        static Open of(TreeNode directory, Map<String, TreeNode> children) {
-            return new Open(directory, children.values().iterator(), new ArrayList<>());
-        }
-    }
-
-    private V2Node viewTree(Map<String, TreeNode> ownChildren, Instant now) {
-        var open = new ArrayDeque<Open>();
-        open.push(Open.of(this, ownChildren));
-        while (true) {
-            var top = open.element();
-            if (!top.left.hasNext()) {
-                open.pop();
-                var finished = top.directory.viewOver(top.done, now);
-                if (open.isEmpty()) {
-                    return finished;
-                }
-                open.element().done.add(finished);
-                continue;
-            }
-            var child = top.left.next();
-            if (child.hidden()) {
-                continue;
-            }
-            if (child.children == null) {
-                top.done.add(child.view(now));
-            } else {
-                open.push(Open.of(child, child.children));
-            }
-        }
-    }
-
     /// Rounded up.
-    long ttlSeconds(Instant now) {
+    private long ttlSeconds(Instant now) {
         if (expiration == null) {
             return 0;
         }

@@ -3,27 +3,46 @@ package dev.cetera.v2;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The latest events, for watchers that come late: a ring. Confined to the thread of its [V2Store].
+/// The latest events, for watchers that come late: a ring. Changed by the applier, under the lock of its [V2Store].
 ///
 /// It travels in snapshots, slots and all; Go insists on exactly as many slots as the capacity says.
 final class V2History {
     static final int CAPACITY = 1000;
 
+    /// Of the keys and values in all events. It only limits how far back a watch can start, so members may differ.
+    static final long MAX_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 64);
+
     private final @Nullable V2Event[] slots = new V2Event[CAPACITY];
     private int front;
     private int size;
     private long lastIndex;
+    private long bytes;
 
     void add(V2Event event) {
-        slots[back()] = event;
-        if (size == CAPACITY) {
+        bytes += bytes(event);
+        while (size == CAPACITY || (size > 0 && bytes > MAX_BYTES)) {
+            bytes -= bytes(Objects.requireNonNull(slots[front]));
+            slots[front] = null;
             front = (front + 1) % CAPACITY;
-        } else {
-            size++;
+            size--;
         }
+        slots[back()] = event;
+        size++;
         lastIndex = event.node().modifiedIndex();
+    }
+
+    static long bytes(V2Event event) {
+        return bytes(event.node()) + bytes(event.previous());
+    }
+
+    private static long bytes(@Nullable V2Node node) {
+        return node == null
+                ? 0
+                : (long) node.key().length()
+                        + (node.value() == null ? 0 : node.value().length());
     }
 
     /// Replaces everything.
@@ -34,6 +53,7 @@ final class V2History {
         Arrays.fill(slots, null);
         front = Math.floorMod(start, CAPACITY);
         size = 0;
+        bytes = 0;
         events.forEach(this::add);
         lastIndex = newLastIndex;
     }

@@ -96,11 +96,11 @@ final class V2JsonReader {
                     ? TreeNode.file(path, value, createdIndex)
                     : TreeNode.directory(path, createdIndex);
             if (children != null) {
-                children.forEach(node::add);
+                for (var child : children) {
+                    node = node.with(child);
+                }
             }
-            node.modifiedIndex = modifiedIndex;
-            node.expiration = expiration;
-            return node;
+            return node.withModifiedIndex(modifiedIndex).withExpiration(expiration);
         }
     }
 

@@ -1,26 +1,19 @@
 package dev.cetera.v2;
 
+import com.google.protobuf.ByteString;
 import dev.cetera.golang.GoJson;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.time.temporal.ChronoField;
+import dev.cetera.golang.GoTime;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 
 /// Writes what [V2Json] draws. Used once.
 final class V2JsonWriter {
-    /// RFC 3339 as Go prints it: as many digits of a second as it takes, at most nine.
-    private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder()
-            .append(DateTimeFormatter.ISO_LOCAL_DATE)
-            .appendPattern("'T'HH:mm:ss")
-            .appendFraction(ChronoField.NANO_OF_SECOND, 0, 9, true)
-            .appendLiteral('Z')
-            .toFormatter()
-            .withZone(ZoneOffset.UTC);
+    /// The text is encoded in pieces of about this many characters, so that a large store is not held three times.
+    private static final int PIECE_CHARS = 64 << 10;
 
+    private final List<ByteString> pieces = new ArrayList<>();
     private final StringBuilder out = new StringBuilder(8192);
 
     byte[] state(V2Json.State state) {
@@ -32,7 +25,15 @@ final class V2JsonWriter {
         out.append(",\"Stats\":");
         stats(state.stats());
         out.append(",\"CurrentVersion\":2}");
-        return out.toString().getBytes(StandardCharsets.UTF_8);
+        pieces.add(ByteString.copyFromUtf8(out.toString()));
+        return ByteString.copyFrom(pieces).toByteArray();
+    }
+
+    private void encodeIfLong() {
+        if (out.length() > PIECE_CHARS) {
+            pieces.add(ByteString.copyFromUtf8(out.toString()));
+            out.setLength(0);
+        }
     }
 
     private void tree(TreeNode root) {
@@ -49,6 +50,7 @@ final class V2JsonWriter {
             if (out.charAt(out.length() - 1) != '{') {
                 out.append(',');
             }
+            encodeIfLong();
             GoJson.quote(out, child.name()).append(':');
             node(child, open);
         }
@@ -60,14 +62,14 @@ final class V2JsonWriter {
         number(",\"CreatedIndex\":", node.createdIndex);
         number(",\"ModifiedIndex\":", node.modifiedIndex);
         out.append(",\"ExpireTime\":\"")
-                .append(node.expiration == null ? V2Json.ZERO_TIME : time(node.expiration))
+                .append(node.expiration == null ? V2Json.ZERO_TIME : GoTime.text(node.expiration))
                 .append('"');
         GoJson.quote(out.append(",\"Value\":"), node.value);
         if (node.children == null) {
             out.append(",\"Children\":null}");
         } else {
             out.append(",\"Children\":{");
-            open.push(node.children.values().iterator());
+            open.push(node.children.iterator());
         }
     }
 
@@ -82,6 +84,7 @@ final class V2JsonWriter {
                 out.append("null");
             } else {
                 event(event);
+                encodeIfLong();
             }
         }
         number("],\"Size\":", history.size());
@@ -113,7 +116,9 @@ final class V2JsonWriter {
             out.append(",\"dir\":true");
         }
         if (node.expiration() != null) {
-            out.append(",\"expiration\":\"").append(time(node.expiration())).append('"');
+            out.append(",\"expiration\":\"")
+                    .append(GoTime.text(node.expiration()))
+                    .append('"');
         }
         numberUnlessZero(",\"ttl\":", Long.toString(node.ttlSeconds()));
         numberUnlessZero(",\"modifiedIndex\":", Long.toUnsignedString(node.modifiedIndex()));
@@ -138,9 +143,5 @@ final class V2JsonWriter {
         if (!number.equals("0")) {
             out.append(before).append(number);
         }
-    }
-
-    private static String time(Instant time) {
-        return TIME.format(time);
     }
 }

@@ -24,6 +24,10 @@ public record V2Node(
         nodes = nodes == null ? null : List.copyOf(nodes);
     }
 
+    V2Node withNodes(List<V2Node> children) {
+        return new V2Node(key, value, dir, expiration, ttlSeconds, children, modifiedIndex, createdIndex);
+    }
+
     V2Node withModifiedIndex(long index) {
         return new V2Node(key, value, dir, expiration, ttlSeconds, nodes, index, createdIndex);
     }

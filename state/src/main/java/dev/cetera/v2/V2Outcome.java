@@ -4,6 +4,11 @@ package dev.cetera.v2;
 public sealed interface V2Outcome {
     record Done(V2Event event) implements V2Outcome {}
 
+    /// A successful read.
+    ///
+    /// @param index the store's index at the time of the read
+    record Listed(V2Listing listing, long index) implements V2Outcome {}
+
     record Refused(V2Error why) implements V2Outcome {}
 
     /// Applied, and nobody waits for an answer (SYNC).

@@ -1,11 +1,11 @@
 package dev.cetera.v2;
 
-import java.util.EnumMap;
 import java.util.Locale;
-import java.util.Map;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /// Counts of what the tree was asked. Each member has its own; they are saved with the tree all the same.
-/// Confined to the thread of its [V2Store].
+/// Thread-safe.
+@SuppressWarnings("EnumOrdinal") // an array index that never leaves this class
 final class V2Stats {
     /// In the order in which they are saved.
     enum Counter {
@@ -33,10 +33,10 @@ final class V2Stats {
         }
     }
 
-    private final Map<Counter, Long> counts = new EnumMap<>(Counter.class);
+    private final AtomicLongArray counts = new AtomicLongArray(Counter.values().length);
 
     void count(V2Action action, V2Outcome outcome) {
-        boolean good = outcome instanceof V2Outcome.Done;
+        boolean good = !(outcome instanceof V2Outcome.Refused);
         increment(
                 switch (action) {
                     case GET -> good ? Counter.GETS_SUCCESS : Counter.GETS_FAIL;
@@ -52,24 +52,25 @@ final class V2Stats {
     }
 
     private void increment(Counter counter) {
-        counts.merge(counter, 1L, Long::sum);
+        counts.incrementAndGet(counter.ordinal());
     }
 
     long get(Counter counter) {
-        return counts.getOrDefault(counter, 0L);
+        return counts.get(counter.ordinal());
     }
 
     /// Sets a counter by its saved name, in any case; other names are ignored.
     void set(String name, long count) {
         for (var counter : Counter.values()) {
             if (counter.text.toLowerCase(Locale.ROOT).equals(name)) {
-                counts.put(counter, count);
+                counts.set(counter.ordinal(), count);
             }
         }
     }
 
     void replace(V2Stats other) {
-        counts.clear();
-        counts.putAll(other.counts);
+        for (var counter : Counter.values()) {
+            counts.set(counter.ordinal(), other.get(counter));
+        }
     }
 }

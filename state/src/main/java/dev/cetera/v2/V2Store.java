@@ -1,14 +1,20 @@
 package dev.cetera.v2;
 
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.golang.GoJson;
 import dev.cetera.golang.RawText;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The tree. Confined to the applier thread, except [#hasEnded].
+/// The tree. Only the applier changes it; the methods of [V2Reader], [#hasEnded], [#bytes] and [#growth] are for any
+/// thread. Readers use the last published [View]. The lock orders new watchers against events.
 ///
 /// Every successful change raises the index by one and gives it to the changed node; directories that had to
 /// be made on the way get the same one. A refused request changes nothing.
@@ -18,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Keys and values are arbitrary bytes, as in Go, held as [RawText]. A snapshot replaces each byte that is not UTF-8
 /// with U+FFFD, also as in Go.
-public final class V2Store {
+public final class V2Store implements V2Reader {
     /// How much of a directory a read shows.
     public enum Depth {
         /// Its children.
@@ -32,6 +38,9 @@ public final class V2Store {
 
     /// Namespace of the users' keys.
     public static final String KEYS = "/1";
+
+    /// Namespace of the users and roles of v2 auth.
+    public static final String AUTH = "/2";
 
     /// A new node that should have expired before this moment is permanent: such a time is a client's way to
     /// say "none".
@@ -56,24 +65,42 @@ public final class V2Store {
         record Nothing(V2Error why) implements Found {}
     }
 
-    private TreeNode root = emptyTree();
+    /// The tree at one index. Immutable.
+    private record View(TreeNode root, long index) {
+        Found find(V2Path path) {
+            var node = root;
+            for (var name : path.names()) {
+                if (!node.isDirectory()) {
+                    return new Found.Nothing(new V2Error(V2Error.Code.NOT_A_DIRECTORY, node.path, index));
+                }
+                var child = node.child(name);
+                if (child == null) {
+                    var missing = V2Path.child(node.path, name);
+                    return new Found.Nothing(new V2Error(V2Error.Code.KEY_NOT_FOUND, missing, index));
+                }
+                node = child;
+            }
+            return new Found.Node(node);
+        }
+    }
 
-    /// Every node with an expiration, the next to expire first. Invariant: exactly those of the tree.
+    private volatile View view = new View(emptyTree(), 0);
+
+    /// Every node with an expiration, the next to expire first. Invariant: exactly those of the tree, by
+    /// path and expiration; the children of a directory in this set may be out of date.
     private final NavigableSet<TreeNode> expirations = new ConcurrentSkipListSet<>(
             Comparator.comparing(V2Store::expirationOf).thenComparing(node -> node.path));
 
     private final V2History history = new V2History();
     private final V2Stats stats = new V2Stats();
-    private long index;
+    private final WatcherHub watchers = new WatcherHub();
+    private final Object lock = new Object();
 
     /// An empty tree: both namespaces, index 0.
     public V2Store() {}
 
     static TreeNode emptyTree() {
-        var root = TreeNode.directory("/", 0);
-        root.add(TreeNode.directory(CLUSTER, 0));
-        root.add(TreeNode.directory(KEYS, 0));
-        return root;
+        return TreeNode.directory("/", 0).with(TreeNode.directory(CLUSTER, 0)).with(TreeNode.directory(KEYS, 0));
     }
 
     private static Instant expirationOf(TreeNode node) {
@@ -94,7 +121,7 @@ public final class V2Store {
             case "PUT" -> put(request, now);
             case "POST" -> create(inOrder(key(request)), kind(request), value(request), life(request), now);
             case "DELETE" -> delete(request, now);
-            case "QGET" -> get(key(request), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
+            case "QGET" -> read(key(request), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
             case "SYNC" -> {
                 expire(request.getTime());
                 yield new V2Outcome.Silent();
@@ -162,7 +189,7 @@ public final class V2Store {
     /// A new name below a directory, later than all before it.
     private V2Path inOrder(String directory) {
         return V2Path.of(directory + "/"
-                + "%20s".formatted(Long.toUnsignedString(index + 1)).replace(' ', '0'));
+                + "%20s".formatted(Long.toUnsignedString(index() + 1)).replace(' ', '0'));
     }
 
     // ---- the cluster's own use: permanent files ----
@@ -189,27 +216,98 @@ public final class V2Store {
 
     // ---- reading ----
 
-    /// Whether anything exists below [#KEYS]. Unlike [#get], this is not counted in the statistics.
+    /// Whether the store has keys, users or roles, which etcd 3.6 refuses. The directories for users and roles remain
+    /// when v2 auth is disabled, so only their contents count. This is not counted in the statistics.
     public boolean hasUserKeys() {
-        return find(V2Path.of(KEYS)) instanceof Found.Node(var keys)
-                && keys.children != null
-                && !keys.children.isEmpty();
+        return Stream.of(KEYS, AUTH + "/users", AUTH + "/roles")
+                .anyMatch(path -> find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren());
     }
 
+    /// Like [#read], but returns a copy of the result as [V2Outcome.Done].
     public V2Outcome get(String path, Depth depth, long nowUnixNanos) {
+        var outcome = read(path, depth, nowUnixNanos);
+        return outcome instanceof V2Outcome.Listed(var listing, long index)
+                ? new V2Outcome.Done(new V2Event(V2Action.GET, listing.copy(), null, false, index))
+                : outcome;
+    }
+
+    @Override
+    public V2Outcome read(String path, Depth depth, long nowUnixNanos) {
+        var current = view;
         return counted(
                 V2Action.GET,
-                switch (find(V2Path.of(path))) {
+                switch (current.find(V2Path.of(path))) {
                     case Found.Nothing(var why) -> new V2Outcome.Refused(why);
                     case Found.Node(var node) ->
-                        new V2Outcome.Done(
-                                new V2Event(V2Action.GET, node.view(depth, instant(nowUnixNanos)), null, false, index));
+                        new V2Outcome.Listed(new V2Listing(node, depth, instant(nowUnixNanos)), current.index);
                 });
+    }
+
+    @Override
+    public V2Watcher watch(String path, boolean recursive, boolean stream, long since)
+            throws V2Watcher.HistoryClearedException {
+        var clean = V2Path.of(path).toString();
+        synchronized (lock) {
+            long first = since == 0 ? index() + 1 : since;
+            if (Long.compareUnsigned(first, history.startIndex()) < 0) {
+                throw new V2Watcher.HistoryClearedException(history.startIndex(), first, index());
+            }
+            var watcher = new V2Watcher(clean, recursive, stream, first, index(), this::unregister);
+            watchers.add(watcher, history);
+            return watcher;
+        }
+    }
+
+    private void unregister(V2Watcher watcher) {
+        synchronized (lock) {
+            watchers.remove(watcher);
+        }
+    }
+
+    @Override
+    public Map<String, Long> stats() {
+        var all = new LinkedHashMap<String, Long>();
+        for (var counter : V2Stats.Counter.values()) {
+            all.put(counter.text, stats.get(counter));
+        }
+        synchronized (lock) {
+            all.put(V2Stats.Counter.WATCHERS.text, (long) watchers.size());
+        }
+        return all;
+    }
+
+    /// Estimates the heap that the keys, users and roles need, including their share of a snapshot. The membership is
+    /// not counted, and the history has its own bound.
+    public long bytes() {
+        var root = view.root;
+        var cluster = root.child(CLUSTER.substring(1));
+        long fixed = TreeNode.bytes("/", "") + TreeNode.bytes(KEYS, "");
+        return Math.max(0, root.bytes - fixed - (cluster == null ? 0 : cluster.bytes));
+    }
+
+    /// Returns how much a request would add to [#bytes] if it were applied now.
+    public long growth(Request request) {
+        if (request.getMethod().equals("DELETE") || request.getRefresh()) {
+            return 0;
+        }
+        var path = request.getMethod().equals("POST") ? inOrder(key(request)) : V2Path.of(key(request));
+        long valueLength = GoJson.escapedLength(value(request));
+        long growth = 0;
+        long pathLength = 0;
+        var node = view.root;
+        for (var name : path.names()) {
+            pathLength += 1 + GoJson.escapedLength(name);
+            node = node == null ? null : node.child(name);
+            growth += node == null ? TreeNode.bytes(pathLength) : 0;
+        }
+        return node == null
+                ? growth + TreeNode.bytes(valueLength) - TreeNode.bytes(0)
+                : Math.max(0, TreeNode.bytes(pathLength + valueLength) - node.bytes);
     }
 
     /// One more with each change of any key.
     public long index() {
-        return index;
+        return view.index;
     }
 
     /// Whether the time of some key is over: then the leader proposes a [#sync]. For any thread.
@@ -219,18 +317,7 @@ public final class V2Store {
     }
 
     private Found find(V2Path path) {
-        var node = root;
-        for (var name : path.names()) {
-            if (!node.isDirectory()) {
-                return new Found.Nothing(error(V2Error.Code.NOT_A_DIRECTORY, node.path));
-            }
-            var child = node.child(name);
-            if (child == null) {
-                return new Found.Nothing(error(V2Error.Code.KEY_NOT_FOUND, V2Path.child(node.path, name)));
-            }
-            node = child;
-        }
-        return new Found.Node(node);
+        return view.find(path);
     }
 
     // ---- writing ----
@@ -276,29 +363,29 @@ public final class V2Store {
     /// file.
     private V2Outcome write(
             V2Action action, V2Path path, Kind kind, String value, Ttl ttl, @Nullable TreeNode replaced, Instant now) {
-        var previous = replaced == null ? null : replaced.view(now);
-        if (replaced != null) {
-            unlink(replaced);
-        }
-        index++;
-        var directory = root;
-        for (var name : path.parent().names()) {
-            var next = directory.child(name);
-            if (next == null) {
-                next = TreeNode.directory(V2Path.child(directory.path, name), index);
-                directory.add(next);
-            }
-            directory = next;
-        }
+        long index = index() + 1;
         var node = kind == Kind.DIRECTORY
                 ? TreeNode.directory(path.toString(), index)
                 : TreeNode.file(path.toString(), value, index);
-        directory.add(node);
         var expiration = ttl.expiration();
-        if (expiration != null && !expiration.isBefore(EARLIEST_EXPIRATION)) {
-            reschedule(node, expiration);
+        boolean expires = expiration != null && !expiration.isBefore(EARLIEST_EXPIRATION);
+        return store(action, path, expires ? node.withExpiration(expiration) : node, replaced, ttl, now);
+    }
+
+    private V2Outcome store(
+            V2Action action, V2Path path, TreeNode node, @Nullable TreeNode replaced, Ttl ttl, Instant now) {
+        if (replaced != null && replaced.expiration != null) {
+            expirations.remove(replaced);
         }
-        return done(action, node.view(now), previous, ttl);
+        if (node.expiration != null) {
+            expirations.add(node);
+        }
+        long index = index() + 1;
+        var previous = replaced == null ? null : replaced.view(now);
+        return publish(
+                view.root.update(path.parent(), index, parent -> parent.with(node)),
+                new V2Event(action, node.view(now).withModifiedIndex(index), previous, ttl.refresh(), index),
+                null);
     }
 
     private V2Outcome update(V2Path path, String value, Ttl ttl, Instant now) {
@@ -335,15 +422,11 @@ public final class V2Store {
     /// Changes a node in its place. A directory has only a life to change, and keeps its index although the
     /// tree's rises.
     private V2Outcome overwrite(V2Action action, TreeNode node, String value, Ttl ttl, Instant now) {
-        var previous = node.view(now);
-        index++;
-        if (!node.isDirectory()) {
-            node.value = ttl.refresh() ? node.value : value;
-            node.modifiedIndex = index;
-        }
-        reschedule(node, ttl.expiration());
-        var view = node.view(now);
-        return done(action, view.withModifiedIndex(index), previous, ttl);
+        var changed = node.isDirectory()
+                ? node
+                : TreeNode.file(node.path, ttl.refresh() ? node.value : value, node.createdIndex)
+                        .withModifiedIndex(index() + 1);
+        return store(action, V2Path.of(node.path), changed.withExpiration(ttl.expiration()), node, ttl, now);
     }
 
     private V2Outcome delete(V2Path path, Removal removal, Instant now) {
@@ -357,10 +440,10 @@ public final class V2Store {
         return switch (find(path)) {
             case Found.Nothing(var why) -> new V2Outcome.Refused(why);
             case Found.Node(var node) -> {
-                if (node.children != null && removal == Removal.FILE) {
+                if (node.isDirectory() && removal == Removal.FILE) {
                     yield refuse(V2Error.Code.NOT_A_FILE, node.path);
                 }
-                if (node.children != null && !node.children.isEmpty() && removal != Removal.TREE) {
+                if (node.hasChildren() && removal != Removal.TREE) {
                     yield refuse(V2Error.Code.DIRECTORY_NOT_EMPTY, node.path);
                 }
                 yield remove(V2Action.DELETE, node, now);
@@ -381,36 +464,27 @@ public final class V2Store {
     public void expire(long cutoffUnixNanos) {
         var cutoff = instant(cutoffUnixNanos);
         while (!expirations.isEmpty() && !expirationOf(expirations.first()).isAfter(cutoff)) {
-            counted(V2Action.EXPIRE, remove(V2Action.EXPIRE, expirations.first(), cutoff));
+            var path = V2Path.of(expirations.first().path);
+            if (!(find(path) instanceof Found.Node(var node))) {
+                throw new IllegalStateException("the v2 key " + path + " is due to expire but does not exist");
+            }
+            counted(V2Action.EXPIRE, remove(V2Action.EXPIRE, node, cutoff));
         }
     }
 
     private V2Outcome remove(V2Action action, TreeNode node, Instant now) {
-        var previous = node.view(now);
-        unlink(node);
-        index++;
-        var gone = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
-        return done(action, gone, previous, Ttl.PERMANENT);
-    }
-
-    /// Takes a node and all below it out of the tree and out of the queue of expirations.
-    private void unlink(TreeNode node) {
         node.walk(below -> {
             if (below.expiration != null) {
                 expirations.remove(below);
             }
         });
-        node.detach();
-    }
-
-    private void reschedule(TreeNode node, @Nullable Instant expiration) {
-        if (node.expiration != null) {
-            expirations.remove(node);
-        }
-        node.expiration = expiration;
-        if (expiration != null) {
-            expirations.add(node);
-        }
+        var before = view;
+        long index = before.index + 1;
+        var gone = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
+        return publish(
+                before.root.update(V2Path.of(node.path).parent(), index, parent -> parent.without(node.path)),
+                new V2Event(action, gone, node.view(now), false, index),
+                node.hasChildren() ? path -> before.find(V2Path.of(path)) instanceof Found.Node : null);
     }
 
     // ---- comparing and answering ----
@@ -442,9 +516,13 @@ public final class V2Store {
         return "[" + given + " != " + actual + "]";
     }
 
-    private V2Outcome done(V2Action action, V2Node node, @Nullable V2Node previous, Ttl ttl) {
-        var event = new V2Event(action, node, previous, ttl.refresh(), index);
-        history.add(event);
+    /// @param existed see [WatcherHub#publish]
+    private V2Outcome publish(TreeNode root, V2Event event, @Nullable Predicate<String> existed) {
+        synchronized (lock) {
+            view = new View(root, event.index());
+            history.add(event);
+            watchers.publish(event, existed);
+        }
         return new V2Outcome.Done(event);
     }
 
@@ -462,7 +540,7 @@ public final class V2Store {
     }
 
     private V2Error error(V2Error.Code code, String detail) {
-        return new V2Error(code, detail, index);
+        return new V2Error(code, detail, index());
     }
 
     // ---- what to propose ----
@@ -501,20 +579,24 @@ public final class V2Store {
 
     /// The whole state as a raft snapshot carries it.
     public byte[] save() {
-        return V2Json.write(new V2Json.State(root, history, index, stats));
+        return V2Json.write(new V2Json.State(view.root, history, view.index, stats));
     }
 
-    /// Replaces the whole state by a saved one; unchanged if that can't be read. Nothing expires by it.
+    /// Replaces the whole state by a saved one; unchanged if that can't be read. Nothing expires by it. All
+    /// watchers end, because they may have missed events.
     ///
     /// @throws V2FormatException if the bytes aren't JSON, or not of such a tree
     public void recover(byte[] json) throws V2FormatException {
         var state = V2Json.read(json);
-        root = state.root();
-        index = state.index();
-        history.replace(
-                state.history().events(),
-                state.history().front(),
-                state.history().lastIndex());
+        var root = state.root().withExpiration(null);
+        synchronized (lock) {
+            view = new View(root, state.index());
+            history.replace(
+                    state.history().events(),
+                    state.history().front(),
+                    state.history().lastIndex());
+            watchers.endAll();
+        }
         stats.replace(state.stats());
         expirations.clear();
         root.walk(node -> {

@@ -1,4 +1,4 @@
-/// The v2 store: the replicated key tree of etcd's v2 API. It is not served over HTTP. Start at [V2Store]. A member
+/// The v2 store: the replicated key tree of etcd's v2 API. Start at [V2Store]. A member
 /// needs it even without v2 clients: the membership and the cluster version are keys under `/0`, and the data of every
 /// raft snapshot is this tree as JSON ([V2Json]).
 ///

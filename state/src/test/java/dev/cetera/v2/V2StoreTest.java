@@ -149,9 +149,12 @@ final class V2StoreTest {
     @Test
     void readsGoAsDeepAsAsked() {
         done(put("/1/d/e/f", "v"));
-        var shallow = ((V2Outcome.Done) apply(request("QGET", "/1/d"))).event().node();
+        var shallow =
+                ((V2Outcome.Listed) apply(request("QGET", "/1/d"))).listing().copy();
         assertThat(Objects.requireNonNull(shallow.nodes()).getFirst().nodes()).isNull();
-        var deep = done(request("QGET", "/1/d").setRecursive(true)).node();
+        var deep = ((V2Outcome.Listed) apply(request("QGET", "/1/d").setRecursive(true)))
+                .listing()
+                .copy();
         var e = Objects.requireNonNull(deep.nodes()).getFirst();
         assertThat(Objects.requireNonNull(e.nodes()).getFirst().value()).isEqualTo("v");
         assertThat(store.index()).isEqualTo(1);

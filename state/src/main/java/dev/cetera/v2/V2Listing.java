@@ -1,0 +1,73 @@
+package dev.cetera.v2;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.StreamSupport;
+
+/// The result of a read: a node and what is below it, at one index of the store. It refers to the tree instead of
+/// copying it, so a response of any size can be written piece by piece. Immutable.
+public final class V2Listing {
+    private final TreeNode node;
+    private final int levels;
+    private final Instant now;
+
+    V2Listing(TreeNode node, V2Store.Depth depth, Instant now) {
+        this(node, depth == V2Store.Depth.TREE ? Integer.MAX_VALUE : 1, now);
+    }
+
+    private V2Listing(TreeNode node, int levels, Instant now) {
+        this.node = node;
+        this.levels = levels;
+        this.now = now;
+    }
+
+    /// Returns the node without its children.
+    public V2Node node() {
+        return node.view(now);
+    }
+
+    /// Returns the children in key order, without hidden ones; none below the depth of the read.
+    public Iterator<V2Listing> children() {
+        if (node.children == null || levels == 0) {
+            return Collections.emptyIterator();
+        }
+        return StreamSupport.stream(node.children.spliterator(), false)
+                .filter(child -> !child.hidden())
+                .map(child -> new V2Listing(child, levels - 1, now))
+                .iterator();
+    }
+
+    /// A node whose children are being copied.
+    private record Open(V2Listing listing, Iterator<V2Listing> remaining, List<V2Node> copied) {
+        Open(V2Listing listing) {
+            this(listing, listing.children(), new ArrayList<>());
+        }
+
+        V2Node close() {
+            var node = listing.node();
+            return node.dir() && listing.levels > 0 ? node.withNodes(copied) : node;
+        }
+    }
+
+    /// Copies the node with all that the read covers.
+    V2Node copy() {
+        var open = new ArrayDeque<Open>();
+        open.push(new Open(this));
+        while (true) {
+            var remaining = open.element().remaining;
+            if (remaining.hasNext()) {
+                open.push(new Open(remaining.next()));
+                continue;
+            }
+            var finished = open.pop().close();
+            if (open.isEmpty()) {
+                return finished;
+            }
+            open.element().copied.add(finished);
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package dev.cetera.v2;
+
+import java.util.Map;
+
+/// The operations of a [V2Store] that change no replicated state. Paths include the namespace.
+///
+/// Thread-safe. Reads take no lock, and a watch holds one only to search the history, so neither delays the applier.
+public interface V2Reader {
+    /// Returns [V2Outcome.Listed] or [V2Outcome.Refused], in time that does not depend on the size of the result.
+    V2Outcome read(String path, V2Store.Depth depth, long nowUnixNanos);
+
+    /// Starts a watch, which the caller must close.
+    ///
+    /// @param stream whether the watcher continues after its first event
+    /// @param since the index of the first event of interest; 0 for the next one
+    /// @throws V2Watcher.HistoryClearedException if `since` is older than the history
+    V2Watcher watch(String path, boolean recursive, boolean stream, long since)
+            throws V2Watcher.HistoryClearedException;
+
+    /// Returns this member's operation counts and number of watchers, under the names and in the order of etcd.
+    Map<String, Long> stats();
+}

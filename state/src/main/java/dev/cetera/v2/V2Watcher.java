@@ -1,0 +1,129 @@
+package dev.cetera.v2;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// One watch of the v2 store, with its queue of unread events.
+///
+/// A watcher never skips an event. If it cannot deliver one, because its queue is full or a snapshot has replaced the
+/// store, it ends, and its client can resume from the history.
+///
+/// Thread-safe.
+public final class V2Watcher implements AutoCloseable {
+    /// The requested index is older than the history.
+    public static final class HistoryClearedException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final long index;
+
+        HistoryClearedException(long oldest, long since, long index) {
+            super("the requested history has been cleared [" + oldest + "/" + since + "]", null, false, false);
+            this.index = index;
+        }
+
+        public V2Error error() {
+            return new V2Error(V2Error.Code.HISTORY_CLEARED, String.valueOf(getMessage()), index);
+        }
+    }
+
+    final String path;
+    final boolean recursive;
+    final long since;
+    private final boolean stream;
+    private final long startIndex;
+    private final Consumer<V2Watcher> unregister;
+
+    @GuardedBy("this")
+    private final Queue<V2Event> unread = new ArrayDeque<>(1);
+
+    @GuardedBy("this")
+    private long unreadBytes;
+
+    @GuardedBy("this")
+    private boolean ended;
+
+    private volatile Runnable listener = () -> {};
+
+    V2Watcher(
+            String path,
+            boolean recursive,
+            boolean stream,
+            long since,
+            long startIndex,
+            Consumer<V2Watcher> unregister) {
+        this.path = path;
+        this.recursive = recursive;
+        this.stream = stream;
+        this.since = since;
+        this.startIndex = startIndex;
+        this.unregister = unregister;
+    }
+
+    /// Returns the store's index when the watch began.
+    public long startIndex() {
+        return startIndex;
+    }
+
+    /// Sets what runs when the empty queue gets an event or the watcher ends. It runs on the applier and must not
+    /// block. Events that are already queued do not trigger it.
+    public void onChange(Runnable newListener) {
+        listener = newListener;
+    }
+
+    /// Returns the next event, or null if there is none now.
+    public synchronized @Nullable V2Event poll() {
+        var event = unread.poll();
+        if (event != null) {
+            unreadBytes -= V2History.bytes(event);
+        }
+        return event;
+    }
+
+    /// Returns whether [#poll] will never return another event.
+    public synchronized boolean isFinished() {
+        return ended && unread.isEmpty();
+    }
+
+    /// Queues an event, and returns whether the watcher wants more. The queue is bounded like the history, so it
+    /// rarely holds an event that the history has dropped.
+    boolean offer(V2Event event) {
+        boolean wake;
+        boolean more;
+        synchronized (this) {
+            wake = unread.isEmpty();
+            long bytes = V2History.bytes(event);
+            boolean fits = wake || (unread.size() < V2History.CAPACITY && unreadBytes + bytes <= V2History.MAX_BYTES);
+            if (fits) {
+                unread.add(event);
+                unreadBytes += bytes;
+            }
+            more = fits && stream;
+            ended = !more;
+        }
+        if (wake) {
+            listener.run();
+        }
+        return more;
+    }
+
+    void end() {
+        synchronized (this) {
+            ended = true;
+        }
+        listener.run();
+    }
+
+    /// Idempotent.
+    @Override
+    public void close() {
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+        }
+        unregister.accept(this);
+    }
+}
