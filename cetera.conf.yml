@@ -109,8 +109,8 @@ strict-reconfig-check: true
 auto-compaction-retention: "0"
 # periodic or revision. Without this key, a numeric retention is ignored below release 3.6, and all history is kept.
 auto-compaction-mode: periodic
-# No effect: the v2 API is not implemented.
-enable-v2: true
+# Serve the v2 API. If this key is present, the v2 store is served even while only v3 auth is enabled.
+# enable-v2: true
 # Alternatives to initial-cluster: a discovery URL, a DNS domain, or a v3 discovery service. See docs/discovery.md.
 discovery: ""
 discovery-fallback: proxy
@@ -230,5 +230,5 @@ force-new-cluster: false
 unsafe-no-fsync: false
 # Feature gates as one string, such as "InitialCorruptCheck=true,LeaseCheckpoint=true". See docs/flags.md.
 feature-gates: ""
-# Part of the v2 API, which is not implemented; keep the default.
+# Not implemented; keep the default.
 experimental-enable-v2v3: ""

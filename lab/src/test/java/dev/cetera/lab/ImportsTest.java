@@ -30,7 +30,7 @@ class ImportsTest {
             node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
-            net http http.ops http.json http2 listener
+            net http http.ops http.json http.v2 http2 listener
             peer.codec peer.client peer.api peer.rafthttp
             training embed
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz lab.load

@@ -330,7 +330,12 @@ final class ServerFlags {
                         "true",
                         SERVED,
                         "Reject membership changes that would cause quorum loss."),
-                flag("enable-v2", BOOL, "true", SERVED, "Serve the v2 API. Has no effect in this version."),
+                flag(
+                        "enable-v2",
+                        BOOL,
+                        "true",
+                        SETTING,
+                        "Serve the v2 API. The default is false at releases 3.4 and 3.5; from 3.6 on there is no v2 API."),
                 flag(
                         "auto-compaction-retention",
                         STRING,

@@ -12,6 +12,8 @@ import dev.cetera.http.BodyAdmissionHandler;
 import dev.cetera.http.CorsAndHostFilter;
 import dev.cetera.http.json.Gateway;
 import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.http.v2.V2Api;
+import dev.cetera.http.v2.V2Handler;
 import dev.cetera.listener.HttpListener;
 import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
@@ -80,6 +82,7 @@ public final class Cetera implements AutoCloseable {
     private @Nullable HttpPeerClient calls;
     private volatile NodeFactory.@Nullable Running member;
     private volatile @Nullable Services services;
+    private volatile @Nullable V2Api v2;
     private boolean closed;
 
     private Cetera(Config config) {
@@ -146,7 +149,7 @@ public final class Cetera implements AutoCloseable {
                 eventLoops,
                 dialing,
                 peerOptions(),
-                new PrometheusTransportMetrics(metrics.peers, metrics.cluster),
+                new PrometheusTransportMetrics(metrics.peers, metrics.cluster, metrics.v2.appends),
                 TimeSource.system());
         link = messages;
         var questions = new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
@@ -214,6 +217,7 @@ public final class Cetera implements AutoCloseable {
     }
 
     private void serve(Node node, MuxListener client, HandlerRegistry all, Consumer<LogLevel> logLevel) {
+        v2 = new V2Api(node, config.settings(), config.security().clients().demand(), metrics.v2, TimeSource.system());
         var router = OpsRoutes.client(node, metrics, logLevel);
         try {
             client.serve(all, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
@@ -327,6 +331,7 @@ public final class Cetera implements AutoCloseable {
         if (config.settings().bool("enable-grpc-gateway")) {
             handlers.add(gateway.newHandler());
         }
+        handlers.add(new V2Handler(() -> v2, eventLoops.clientMemory(), ConnectionTimeouts.DEFAULT.requestMillis()));
         handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
         return handlers;
     }
@@ -402,6 +407,7 @@ public final class Cetera implements AutoCloseable {
         metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);
         metrics.server.clusterVersion(() -> series(node.clusterVersion()));
         metrics.mvcc.currentRevision.follow(node::revision);
+        metrics.v2.follow(() -> node.v2().store().stats());
         metrics.server.authRevision.follow(node::authRevision);
         Settings.gateStages()
                 .forEach((name, stage) -> metrics.cluster.featureGate(
@@ -477,12 +483,16 @@ public final class Cetera implements AutoCloseable {
         // First: clients that are sent away go on with the others at once, and many demand that somebody leads.
         handOver();
         if (clientPort != null) {
-            var known = services;
-            clientPort.drain(
-                    GRACE_MILLIS + 2 * config.raft().electionMillis(), () -> known == null ? 0 : known.unaryInFlight());
+            clientPort.drain(GRACE_MILLIS + 2 * config.raft().electionMillis(), this::callsInFlight);
         }
         // Nobody may have taken it, or it has come back since.
         handOver();
+    }
+
+    private long callsInFlight() {
+        var grpc = services;
+        var http = v2;
+        return (grpc == null ? 0 : grpc.unaryInFlight()) + (http == null ? 0 : http.inFlight());
     }
 
     private void handOver() throws InterruptedException {

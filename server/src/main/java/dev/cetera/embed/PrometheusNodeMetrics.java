@@ -113,11 +113,6 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     }
 
     @Override
-    public void legacyWritten() {
-        metrics.server.legacySets.increment();
-    }
-
-    @Override
     public void ranged() {
         metrics.mvcc.ranges.increment();
     }
@@ -196,6 +191,7 @@ record PrometheusNodeMetrics(Metrics metrics) implements NodeMetrics {
     @Override
     public void leaderChanged() {
         metrics.server.leaderChanges.increment();
+        metrics.v2.appends.leaderChanged();
     }
 
     @Override

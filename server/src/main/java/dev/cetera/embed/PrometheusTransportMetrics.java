@@ -1,11 +1,13 @@
 package dev.cetera.embed;
 
+import dev.cetera.metrics.AppendStats;
 import dev.cetera.metrics.ClusterMetrics;
 import dev.cetera.metrics.PeerMetrics;
 import dev.cetera.peer.rafthttp.TransportMetrics;
 
 /// Exports peer traffic as Prometheus metrics. Thread-safe.
-record PrometheusTransportMetrics(PeerMetrics metrics, ClusterMetrics cluster) implements TransportMetrics {
+record PrometheusTransportMetrics(PeerMetrics metrics, ClusterMetrics cluster, AppendStats appends)
+        implements TransportMetrics {
     @Override
     public void sent(long to, long bytes) {
         metrics.sent(to, bytes);
@@ -19,6 +21,17 @@ record PrometheusTransportMetrics(PeerMetrics metrics, ClusterMetrics cluster) i
     @Override
     public void sendFailed(long to) {
         metrics.sendFailed(to);
+        appends.sendFailed(to);
+    }
+
+    @Override
+    public void appendsSent(long to, int count, long bytes, long nanos) {
+        appends.appendsSent(to, count, bytes, nanos);
+    }
+
+    @Override
+    public void appendReceived(long bytes) {
+        appends.appendReceived(bytes);
     }
 
     @Override

@@ -76,7 +76,10 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         }
         var path = path(request);
         var origin = request.headers().get("Origin", "");
-        if (startsWithOneOf(path, GATEWAY) && !mayCall(origin, request.headers().get("Host", ""))) {
+        // A browser sends a form by POST without a preflight request.
+        boolean postsV2 = path.startsWith("/v2/") && request.method().name().equals("POST");
+        if ((postsV2 || startsWithOneOf(path, GATEWAY))
+                && !mayCall(origin, request.headers().get("Host", ""))) {
             answer(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
             return false;
         }

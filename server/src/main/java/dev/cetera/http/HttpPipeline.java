@@ -48,7 +48,9 @@ import org.jspecify.annotations.Nullable;
 /// themselves is bounded by them, but for its line and headers.
 public final class HttpPipeline {
     private static final Log LOG = Log.of("embed");
-    private static final int MAX_LINE = 4096;
+    /// v2 clients send keys and previous values in the request line.
+    private static final int MAX_LINE = 32 * 1024;
+
     private static final int MAX_HEADERS = 16 * 1024;
     private static final int MAX_CHUNK = 8192;
     private static final int MAX_BODY = 64 * 1024;
@@ -312,7 +314,7 @@ public final class HttpPipeline {
             var headers = response.headers();
             // In Go's order: by name, and at the end what the server itself adds.
             var told = new TreeMap<>(reply.headers());
-            if (reply.status() != 204) {
+            if (reply.status() != 204 && !reply.contentType().isEmpty()) {
                 told.put("Content-Type", reply.contentType());
             }
             told.forEach(headers::set);

@@ -58,7 +58,9 @@ public final class HttpRouter {
                 .replace("'", "&#39;");
         return Response.of(
                         301,
-                        "text/html; charset=utf-8",
+                        request.method().equals("GET") || request.method().equals("HEAD")
+                                ? "text/html; charset=utf-8"
+                                : "",
                         request.method().equals("GET") ? "<a href=\"" + link + "\">Moved Permanently</a>.\n\n" : "")
                 .with("Location", to);
     }

@@ -1,14 +1,13 @@
 package dev.cetera.http;
 
+import com.google.protobuf.ByteString;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.QueryStringDecoder;
-import java.net.URI;
-import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.regex.Pattern;
 
@@ -27,7 +26,7 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
             try {
                 requireOneHost(request);
                 clean(request);
-            } catch (IllegalArgumentException | URISyntaxException malformed) {
+            } catch (IllegalArgumentException malformed) {
                 request.setDecoderResult(DecoderResult.failure(malformed));
             }
         }
@@ -45,7 +44,7 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private static void clean(HttpRequest request) throws URISyntaxException {
+    private static void clean(HttpRequest request) {
         var target = request.uri();
         var withHost = WITH_HOST.matcher(target);
         if (withHost.lookingAt()) {
@@ -57,17 +56,19 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         var path = query < 0 ? target : target.substring(0, query);
         boolean plain = !path.contains("%") && !path.contains("//") && !path.contains("/.");
         if (path.startsWith("/") && !plain) {
-            if (target.chars().anyMatch(Character::isISOControl)) {
+            if (target.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
                 throw new IllegalArgumentException("invalid control character in URL"); // nor in a header of the answer
             }
             request.setUri(clean(path) + target.substring(path.length()));
         }
     }
 
-    private static String clean(String path) throws URISyntaxException {
-        var decoded = QueryStringDecoder.decodeComponent(path.replace("+", "%2B")); // here a plus is no blank
+    /// Works on one character per byte, because a v2 key need not be UTF-8.
+    private static String clean(String path) {
+        var decoded = PercentEncoding.decode(ByteString.copyFrom(path, StandardCharsets.ISO_8859_1), false)
+                .toString(StandardCharsets.ISO_8859_1);
         var clean = withoutDots(decoded);
-        var encoded = new URI(null, null, clean, null).toASCIIString();
+        var encoded = PercentEncoding.encodePath(ByteString.copyFrom(clean, StandardCharsets.ISO_8859_1));
         return clean.equals(decoded) ? encoded : "/" + encoded;
     }
 

@@ -18,6 +18,7 @@ public final class Metrics {
     public final ProbeMetrics probes = new ProbeMetrics(registry);
     public final RequestMetrics requests = new RequestMetrics(registry);
     public final ClusterMetrics cluster = new ClusterMetrics(registry);
+    public final V2Metrics v2 = new V2Metrics(registry);
     public final GrpcMetrics grpc;
 
     /// How the RPCs are measured.
@@ -58,7 +59,6 @@ public final class Metrics {
         public final Counter healthSuccess;
         public final Counter healthFailures;
         public final Counter leaseExpired;
-        public final Counter legacySets;
         public final Counter clientReceivedBytes;
         public final Counter clientSentBytes;
 
@@ -84,10 +84,6 @@ public final class Metrics {
             healthSuccess = registry.counter("etcd_server_health_success", "Health checks that succeeded.");
             healthFailures = registry.counter("etcd_server_health_failures", "Health checks that failed.");
             leaseExpired = registry.counter("etcd_debugging_server_lease_expired_total", "Leases that expired.");
-            legacySets = registry.counter(
-                    "etcd_debugging_store_writes_total", "Writes to the legacy tree.", "action", "set");
-            var _ = registry.counter(
-                    "etcd_debugging_store_reads_total", "Reads of the legacy tree.", "action", "getRecursive");
             clientReceivedBytes = registry.counter(
                     "etcd_network_client_grpc_received_bytes_total", "Bytes of messages received from gRPC clients.");
             clientSentBytes = registry.counter(

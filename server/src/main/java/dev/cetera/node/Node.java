@@ -146,6 +146,9 @@ public interface Node extends PeerRequestHandler {
         return Long.MAX_VALUE;
     }
 
+    /// Returns the operations behind the v2 API, to which the permissions of [#as] do not apply.
+    V2Backend v2();
+
     // ---- key-value ----
 
     /// Reads a range. The read is linearizable unless the request is marked serializable.

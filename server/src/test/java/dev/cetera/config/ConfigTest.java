@@ -30,7 +30,7 @@ final class ConfigTest {
 
     @Test
     void theConstructorWithoutSettingsCreatesAnEqualConfig() {
-        var config = Config.ofFlags("--name=a", "--enable-v2=false");
+        var config = Config.ofFlags("--name=a", "--enable-pprof");
         var copy = new Config(
                 config.name(),
                 config.dataDir(),

@@ -12,7 +12,6 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
-import dev.cetera.cluster.Member;
 import dev.cetera.config.Config.KeepAlive;
 import dev.cetera.embed.RunningMember;
 import dev.cetera.http.ops.OpsRoutes;
@@ -262,14 +261,6 @@ final class ClientPortTest {
                 .contains("etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"} 0\n")
                 .contains("etcd_server_version{server_version=\"3.3.27\"} 1\n")
                 .contains("process_resident_memory_bytes ");
-    }
-
-    @Test
-    void clientsOfTheLegacyApiAreSentOnToOtherMembers() throws Exception {
-        assertThat(get("/v2/members").statusCode()).isEqualTo(404);
-        var other = new Member(2, List.of("http://q"), "s2", List.of("http://d"), false);
-        server.node.members = List.of(server.node.members.getFirst(), other);
-        assertThat(get("/v2/members").statusCode()).isEqualTo(503);
     }
 
     @Test

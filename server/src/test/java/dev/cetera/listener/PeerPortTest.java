@@ -444,7 +444,7 @@ final class PeerPortTest {
                 new Case("\u0016\u0003\u0001\u0002\r\n\r\n", "HTTP/1.1 400 "),
                 new Case("nonsense\r\n\r\n", "HTTP/1.1 400 "),
                 new Case("GET /members\r\n\r\n", "HTTP/1.1 400 "),
-                new Case("GET " + "/x".repeat(4000) + " HTTP/1.1\r\n\r\n", "HTTP/1.1 414 "),
+                new Case("GET " + "/x".repeat(17_000) + " HTTP/1.1\r\n\r\n", "HTTP/1.1 414 "),
                 new Case(get("/members", "X: " + "y".repeat(20_000)), "HTTP/1.1 431 "),
                 new Case(get("/members", "X: y\r\n".repeat(5_000) + "Z: z"), "HTTP/1.1 431 "),
                 new Case(

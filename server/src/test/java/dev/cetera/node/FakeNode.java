@@ -82,6 +82,7 @@ public final class FakeNode implements Node, AutoCloseable {
     private final TreeMap<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final TreeMap<Long, Long> leases = new TreeMap<>();
     private long revision = 1;
+    private final V2Backend v2 = new FakeV2Backend(() -> this.members);
 
     /// Requests that got through to the member.
     public final List<MessageLite> seen = new CopyOnWriteArrayList<>();
@@ -123,6 +124,11 @@ public final class FakeNode implements Node, AutoCloseable {
 
     private static ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder().setRevision(revision).build();
+    }
+
+    @Override
+    public V2Backend v2() {
+        return v2;
     }
 
     @Override

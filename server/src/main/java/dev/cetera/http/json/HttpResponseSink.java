@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -23,7 +24,7 @@ import java.util.TreeMap;
 
 /// Writes one HTTP response with the headers that Go's server sends, in the same order: sorted by name, followed by the
 /// framing headers. Confined to the event loop.
-final class HttpResponseSink implements ResponseSink {
+public final class HttpResponseSink implements ResponseSink {
     /// What a call that was answered, or at least begun to be, is told by.
     static final String ANSWERED = "Grpc-Metadata-Content-Type";
 
@@ -37,18 +38,20 @@ final class HttpResponseSink implements ResponseSink {
     private final ChannelHandlerContext ctx;
     private final boolean keepAlive;
     private final boolean chunked;
+    private final boolean isHead;
     private boolean begun;
     private boolean over;
     private boolean received;
 
-    HttpResponseSink(ChannelHandlerContext ctx, HttpRequest request) {
+    public HttpResponseSink(ChannelHandlerContext ctx, HttpRequest request) {
         this.ctx = ctx;
+        this.isHead = request.method().equals(HttpMethod.HEAD);
         this.chunked = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
         this.keepAlive = chunked && HttpUtil.isKeepAlive(request);
     }
 
     /// The client waits for a word before it sends the body.
-    void goOn() {
+    public void goOn() {
         var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, ctx.alloc().buffer(0)));
     }
@@ -67,7 +70,12 @@ final class HttpResponseSink implements ResponseSink {
     public void all(int status, Map<String, String> headers, ByteBuf body) {
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), body);
         head(response, headers);
-        response.headers().set("Content-Length", body.readableBytes());
+        if (status != 204) {
+            response.headers().set("Content-Length", body.readableBytes());
+        }
+        if (isHead) {
+            body.clear();
+        }
         how(response);
         begun = true;
         end(response);
@@ -115,7 +123,7 @@ final class HttpResponseSink implements ResponseSink {
 
     /// The client has sent all of its request. Only then the connection may be closed, or the client would be
     /// cut off from the answer.
-    void requestEnded() {
+    public void requestEnded() {
         received = true;
         if (!keepAlive && over) {
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);

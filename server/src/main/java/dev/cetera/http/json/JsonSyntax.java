@@ -3,10 +3,11 @@ package dev.cetera.http.json;
 import dev.cetera.golang.GoStrconv;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
 
 /// Validates JSON syntax and reports errors with the messages of Go's parser, which etcd's clients receive. Nesting
 /// costs one bit per level and uses no recursion. Confined to one thread.
-final class JsonSyntax {
+public final class JsonSyntax {
     /// Values within each other, as many as Go takes.
     private static final int MAX_DEPTH = 10_000;
 
@@ -22,6 +23,21 @@ final class JsonSyntax {
         this.at = from;
         this.end = end;
         this.endEarly = endEarly;
+    }
+
+    /// Returns Go's error for a text that is not exactly one JSON value, and null for one that is.
+    public static @Nullable String error(byte[] text) {
+        try {
+            var syntax = new JsonSyntax(text, 0, text.length, "unexpected end of JSON input");
+            syntax.value();
+            int rest = afterBlanks(text, syntax.at, text.length);
+            if (rest < text.length) {
+                throw wrong(text[rest], "after top-level value");
+            }
+            return null;
+        } catch (MalformedRequestException malformed) {
+            return malformed.getMessage();
+        }
     }
 
     /// Passes over one value and the blanks before it.

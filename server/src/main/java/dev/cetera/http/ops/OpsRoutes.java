@@ -10,9 +10,6 @@ import java.util.function.Consumer;
 
 /// The routing tables of the operational endpoints.
 public final class OpsRoutes {
-    private static final Response V2_UNAVAILABLE =
-            Response.error(503, "this member does not serve the v2 API; use an etcd member of the cluster");
-
     private OpsRoutes() {}
 
     /// The routes of `--listen-metrics-urls`.
@@ -23,9 +20,6 @@ public final class OpsRoutes {
 
     /// The routes of the client port, which include those of [#metrics].
     public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
-        // A v2 client learns all members from any one. It fails over after a 5xx status, but not after a 404.
-        HttpRouter.Handler v2 =
-                (_, reply) -> reply.accept(node.members().size() > 1 ? V2_UNAVAILABLE : HttpRouter.NOT_FOUND);
         return metrics(node, metrics)
                 .with(Map.of(
                         "/version",
@@ -33,9 +27,7 @@ public final class OpsRoutes {
                         "/debug/vars",
                         new DebugVarsEndpoint(node),
                         "/config/local/log",
-                        new LogLevelEndpoint(logLevel),
-                        "/v2/",
-                        v2));
+                        new LogLevelEndpoint(logLevel)));
     }
 
     /// Adds the routes of `--enable-pprof`.

@@ -23,6 +23,7 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.v2.V2Outcome;
 import dev.cetera.version.Feature;
 import java.io.IOException;
 import java.util.HashSet;
@@ -138,6 +139,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private final StateMachine machine;
     private final PendingProposals<Outcome<? extends Message>> proposals;
+    private final PendingProposals<V2Outcome> v2Proposals;
     private final MemoryAlarm memoryAlarm;
     private final Effects effects;
     private final TimeSource time;
@@ -179,6 +181,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             SnapshotMeta snapshot) {
         this.machine = machine;
         this.proposals = proposer.requests();
+        this.v2Proposals = proposer.v2Requests();
         this.memoryAlarm = new MemoryAlarm(machine, proposer, time);
         this.effects = effects;
         this.time = time;
@@ -358,7 +361,13 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 answer(id, outcome);
                 effects.clusterChanged();
             }
-            case ApplyResult.V2Applied v2Applied -> effects.legacyApplied(v2Applied.id());
+            case ApplyResult.V2Applied(long id, var outcome) -> {
+                var waiting = v2Proposals.take(id);
+                if (waiting != null) {
+                    waiting.done(outcome);
+                }
+                effects.legacyApplied(id);
+            }
             case ApplyResult.Configuration(var change, var refusal) -> {
                 conf = conf.with(change);
                 effects.confChanged(change, refusal);

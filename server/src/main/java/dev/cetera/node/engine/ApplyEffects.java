@@ -208,7 +208,6 @@ final class ApplyEffects implements Applier.Effects {
 
     @Override
     public void legacyApplied(long requestId) {
-        nodeMetrics.legacyWritten();
         backgroundTasks.legacyApplied(requestId);
     }
 

@@ -408,7 +408,7 @@ public final class Engine implements RaftReceiver {
     }
 
     public int proposalsWaiting() {
-        return proposer.requests().size();
+        return proposer.requests().size() + proposer.v2Requests().size();
     }
 
     /// Whoever asks for it while there is something to do gets numbers of different moments.
@@ -417,9 +417,9 @@ public final class Engine implements RaftReceiver {
         var changes = proposer.changes();
         var backend = machine.backend();
         return new InFlightCounts(
-                requests.size(),
+                proposalsWaiting(),
                 changes.size(),
-                requests.bytes() + changes.bytes(),
+                requests.bytes() + proposer.v2Requests().bytes() + changes.bytes(),
                 reads.waiting(),
                 inboundFilter.messages(),
                 inboundFilter.messageBytes(),

@@ -17,6 +17,8 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
+import dev.cetera.v2.V2Outcome;
+import dev.cetera.version.Feature;
 import dev.cetera.wal.Wal;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -37,6 +39,7 @@ public final class Proposer {
     private final BooleanSupplier isBehind;
     private final GrowthAdmission growth;
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
+    private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>();
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
     /// @param raft     takes the proposals
@@ -66,6 +69,11 @@ public final class Proposer {
     /// Who waits for a request.
     public PendingProposals<Outcome<? extends Message>> requests() {
         return requests;
+    }
+
+    /// The clients that wait for a v2 request.
+    public PendingProposals<V2Outcome> v2Requests() {
+        return v2Requests;
     }
 
     /// Who waits for a change of the membership.
@@ -131,7 +139,7 @@ public final class Proposer {
             callback.refused(noMemory);
             return;
         }
-        submit(id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
+        submit(requests, id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
@@ -146,15 +154,16 @@ public final class Proposer {
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         long id = ids.next();
         submit(
+                requests,
                 id,
                 request.setHeader(RequestHeader.newBuilder().setID(id)).build().toByteArray(),
                 inTerm,
                 callback);
     }
 
-    private void submit(long id, byte[] data, long inTerm, Callback<Outcome<? extends Message>> callback) {
+    private <T> void submit(PendingProposals<T> pending, long id, byte[] data, long inTerm, Callback<T> callback) {
         var waiter = waiting(callback, data.length);
-        var refusal = requests.register(id, waiter);
+        var refusal = pending.register(id, waiter);
         if (refusal != null) {
             callback.refused(refusal);
             return;
@@ -165,6 +174,27 @@ public final class Proposer {
     private <T> PendingProposals.Waiter<T> waiting(Callback<T> callback, int bytes) {
         long now = time.nanos();
         return new PendingProposals.Waiter<>(callback, bytes, now, now + config.requestTimeoutNanos());
+    }
+
+    /// Proposes a client's v2 write. As in etcd, neither `--max-request-bytes`, the quota nor alarms apply to it.
+    public void proposeV2(Request request, Callback<V2Outcome> callback) {
+        long id = ids.next();
+        var complete = request.toBuilder().setID(id).build();
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(machine.members().now().version())) {
+            callback.refused(Refusal.NOT_CAPABLE); // an etcd member would panic at the entry
+        } else if (complete.getSerializedSize() > Wal.MAX_ENTRY_BYTES) {
+            callback.refused(Refusal.REQUEST_TOO_LARGE);
+        } else if (isBehind.getAsBoolean()) {
+            callback.refused(Refusal.TOO_MANY_REQUESTS);
+        } else {
+            long growthBytes = machine.memory().growth(complete);
+            var noMemory = growth.reserve(growthBytes);
+            if (noMemory != null) {
+                callback.refused(noMemory);
+            } else {
+                submit(v2Requests, id, complete.toByteArray(), 0, growth.releasing(growthBytes, callback));
+            }
+        }
     }
 
     /// Proposes a request of the v2 API, which nobody waits for.
@@ -210,6 +240,7 @@ public final class Proposer {
     /// It will never be applied on account of this member.
     public void refuse(long requestId, Refusal why) {
         requests.refuse(requestId, why);
+        v2Requests.refuse(requestId, why);
         changes.refuse(requestId, why);
     }
 
@@ -218,16 +249,20 @@ public final class Proposer {
     /// @param why    by the moment when they began to wait
     /// @param failed told of each request, as etcd counts them; not of changes of the membership
     public void expire(long nowNanos, LongFunction<Refusal> why, Runnable failed) {
-        requests.expire(nowNanos, began -> {
+        LongFunction<Refusal> counted = began -> {
             failed.run();
             return why.apply(began);
-        });
+        };
+        requests.expire(nowNanos, counted);
+        v2Requests.expire(nowNanos, counted);
         changes.expire(nowNanos, why);
     }
 
     /// Records that raft appended or forwarded a proposal in `term`.
     public void submitted(long requestId, long term) {
-        var _ = requests.submitted(requestId, term) || changes.submitted(requestId, term);
+        var _ = requests.submitted(requestId, term)
+                || v2Requests.submitted(requestId, term)
+                || changes.submitted(requestId, term);
     }
 
     /// Fails the proposals of earlier terms than `term` with an unknown outcome.
@@ -235,11 +270,13 @@ public final class Proposer {
     /// @param failed called for each request, but not for membership changes
     public void abandonBefore(long term, Runnable failed) {
         requests.abandonBefore(term, failed);
+        v2Requests.abandonBefore(term, failed);
         changes.abandonBefore(term, () -> {});
     }
 
     public void close() {
         requests.close();
+        v2Requests.close();
         changes.close();
     }
 

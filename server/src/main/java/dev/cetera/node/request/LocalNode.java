@@ -50,6 +50,7 @@ import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
+import dev.cetera.node.V2Backend;
 import dev.cetera.node.apply.SlowRequestLogger;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
@@ -76,7 +77,8 @@ public final class LocalNode implements Node {
             LeaseRequests leases,
             MaintenanceRequests maintenance,
             AuthRequests accounts,
-            Authenticator authentication) {}
+            Authenticator authentication,
+            V2Backend v2) {}
 
     private final Engine engine;
     private final Handlers handlers;
@@ -118,7 +120,8 @@ public final class LocalNode implements Node {
                 new LeaseRequests(engine, requests, work),
                 new MaintenanceRequests(engine, requests, keyHashes, maintenance),
                 new AuthRequests(engine, requests, passwords),
-                new Authenticator(engine, passwords));
+                new Authenticator(engine, passwords),
+                new V2Requests(engine, passwords));
         this.authorizer = new Authorizer(engine.machine(), new Caller.Member());
         this.nobodys = new LocalNode(engine, handlers);
     }
@@ -246,6 +249,11 @@ public final class LocalNode implements Node {
     @Override
     public long slowCallNanos() {
         return engine.slowCallNanos();
+    }
+
+    @Override
+    public V2Backend v2() {
+        return handlers.v2();
     }
 
     // ---- key-value ----

@@ -23,9 +23,6 @@ public interface NodeMetrics {
     /// The keys were hashed up to a revision.
     default void hashedKeys(long nanos) {}
 
-    /// A request of the v2 API was applied.
-    default void legacyWritten() {}
-
     /// A client's range was read.
     default void ranged() {}
 

@@ -65,6 +65,9 @@ final class MessageReceiver {
             return Outcome.REFUSED;
         }
         if (receiver.receive(message)) {
+            if (message instanceof Message.Append) {
+                meters.appendReceived(OutgoingStream.weight(message));
+            }
             return Outcome.TAKEN;
         }
         meters.receiveFailed(message.from());

@@ -50,6 +50,9 @@ final class OutgoingStream {
     interface Sink {
         void written(long bytes);
 
+        /// See [TransportMetrics#appendsSent].
+        default void appendsWritten(int count, long bytes, long nanos) {}
+
         /// Once, and not after [OutgoingStream#close]: the connection is gone.
         void lost(String why);
     }
@@ -88,7 +91,7 @@ final class OutgoingStream {
         return true;
     }
 
-    private static long weight(Message message) {
+    static long weight(Message message) {
         long weight = MESSAGE_WEIGHT;
         switch (message) {
             case Message.Append append -> {
@@ -126,6 +129,9 @@ final class OutgoingStream {
         var batch = channel.alloc().directBuffer(BATCH_BYTES);
         int unflushed = 0;
         long written = 0;
+        int appends = 0;
+        long appendBytes = 0;
+        long began = System.nanoTime();
         for (var message = queue.poll(); message != null; message = channel.isWritable() ? queue.poll() : null) {
             queued.decrementAndGet();
             queuedBytes.addAndGet(-weight(message));
@@ -136,6 +142,10 @@ final class OutgoingStream {
             }
             frames.write(message, batch);
             written += size;
+            if (message instanceof Message.Append) {
+                appends++;
+                appendBytes += size;
+            }
             if (++unflushed > FLUSH_AFTER) {
                 write(batch);
                 batch = channel.alloc().directBuffer(BATCH_BYTES);
@@ -146,6 +156,9 @@ final class OutgoingStream {
         write(batch);
         channel.flush();
         to.written(written);
+        if (appends > 0) {
+            to.appendsWritten(appends, appendBytes, System.nanoTime() - began);
+        }
     }
 
     private void write(ByteBuf batch) {

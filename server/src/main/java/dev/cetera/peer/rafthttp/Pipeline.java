@@ -78,6 +78,7 @@ final class Pipeline {
         }
         byte[] body = MessageCodec.encode(message);
         long timeout = ANSWER_SILENCES * around.options().silenceNanos();
+        long began = around.time().nanos();
         inFlight++;
         http.sendOnce(url, around.requests().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
             inFlight--;
@@ -89,6 +90,10 @@ final class Pipeline {
             if (failure == null) {
                 status.activate();
                 around.meters().sent(peer, body.length);
+                if (message instanceof Message.Append) {
+                    around.meters()
+                            .appendsSent(peer, 1, body.length, around.time().nanos() - began);
+                }
             } else {
                 picker.unreachable(url);
                 failed(failure);

@@ -64,6 +64,11 @@ final class StreamWriter {
             }
 
             @Override
+            public void appendsWritten(int count, long bytes, long nanos) {
+                around.meters().appendsSent(peer, count, bytes, nanos);
+            }
+
+            @Override
             public void lost(String why) {
                 detach(stream, why);
             }

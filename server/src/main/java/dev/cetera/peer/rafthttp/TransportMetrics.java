@@ -8,6 +8,12 @@ public interface TransportMetrics {
     /// Bytes of messages came in; `from` is 0 when it could not be told.
     void received(long from, long bytes);
 
+    /// Appends were written together, which took `nanos`. [#sent] counts their bytes too.
+    default void appendsSent(long to, int count, long bytes, long nanos) {}
+
+    /// An append was accepted; `bytes` is an estimate.
+    default void appendReceived(long bytes) {}
+
     /// A message for `to` was lost on this side.
     void sendFailed(long to);
 

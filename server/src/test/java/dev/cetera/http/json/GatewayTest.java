@@ -139,7 +139,7 @@ final class GatewayTest {
                 .startsWith("HTTP/1.1 301 Moved Permanently\n")
                 .contains("Location: /v3beta/kv/range\n");
         assertThat(post("/v3beta/kv/%72ange", "{}")).contains("key is not provided");
-        assertThat(post("/v2/keys/a", "value=1")).startsWith("HTTP/1.1 404 ").endsWith("404 page not found\n");
+        assertThat(post("/v1/keys/a", "value=1")).startsWith("HTTP/1.1 404 ").endsWith("404 page not found\n");
     }
 
     @Test

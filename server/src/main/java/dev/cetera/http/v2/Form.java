@@ -1,0 +1,58 @@
+package dev.cetera.http.v2;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.http.PercentEncoding;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// URL-encoded parameters, parsed as etcd 3.3 does: `&` and `;` both separate them, and the first value of a name
+/// counts. Only expected names are kept, so a form of many parameters takes no memory. Confined to one thread.
+final class Form {
+    private final Set<String> names;
+    private final Map<String, ByteString> values = new HashMap<>();
+
+    Form(Set<String> names) {
+        this.names = names;
+    }
+
+    /// @throws IllegalArgumentException with Go's message, at an invalid escape in any parameter
+    void parse(ByteString encoded) {
+        var bytes = encoded.iterator();
+        int start = 0;
+        int equals = -1;
+        for (int at = 0; at <= encoded.size(); at++) {
+            byte next = bytes.hasNext() ? bytes.nextByte() : (byte) '&';
+            if (next == '=' && equals < 0) {
+                equals = at;
+            } else if (next == '&' || next == ';') {
+                if (equals >= 0) {
+                    add(encoded.substring(start, equals), encoded.substring(equals + 1, at));
+                } else if (at > start) {
+                    add(encoded.substring(start, at), ByteString.EMPTY);
+                }
+                start = at + 1;
+                equals = -1;
+            }
+        }
+    }
+
+    private void add(ByteString encodedName, ByteString encodedValue) {
+        var name = PercentEncoding.decode(encodedName, true).toString(StandardCharsets.ISO_8859_1);
+        var value = PercentEncoding.decode(encodedValue, true);
+        if (names.contains(name)) {
+            values.putIfAbsent(name, value);
+        }
+    }
+
+    @Nullable
+    ByteString get(String name) {
+        return values.get(name);
+    }
+
+    ByteString getOrEmpty(String name) {
+        return values.getOrDefault(name, ByteString.EMPTY);
+    }
+}

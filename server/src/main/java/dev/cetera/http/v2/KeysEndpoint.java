@@ -1,0 +1,118 @@
+package dev.cetera.http.v2;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.golang.RawText;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.metrics.V2Metrics;
+import dev.cetera.node.Node;
+import dev.cetera.v2.V2Action;
+import dev.cetera.v2.V2Error;
+import dev.cetera.v2.V2Outcome;
+import dev.cetera.v2.V2Store;
+import dev.cetera.v2.V2Watcher;
+import java.util.concurrent.CompletableFuture;
+
+/// Serves `/v2/keys`. A write's response is the outcome of its own log entry, never a later read. A quorum read uses a
+/// read index, so unlike in etcd it writes no log entry. Thread-safe.
+final class KeysEndpoint {
+    private final Node node;
+    private final AccessControl access;
+    private final TimeSource time;
+    private final V2Metrics metrics;
+
+    KeysEndpoint(Node node, AccessControl access, TimeSource time, V2Metrics metrics) {
+        this.node = node;
+        this.access = access;
+        this.time = time;
+        this.metrics = metrics;
+    }
+
+    CompletableFuture<Reply> serve(V2Call call) {
+        long began = time.nanos();
+        var parsed = KeysRequest.parse(call, time.unixNanos());
+        var request = parsed.request();
+        var key = call.path().substring(KeysRequest.PREFIX.length());
+        return access.requireKey(call, key, request.getRecursive())
+                .thenCompose(_ -> {
+                    boolean quorum = request.getQuorum() && call.method().equals("GET");
+                    if (request.getWait() && !quorum) {
+                        return CompletableFuture.completedFuture(watch(request));
+                    }
+                    var method = quorum ? "QGET" : call.method();
+                    metrics.received(method);
+                    return execute(request, call.isRead(), quorum)
+                            .thenApply(outcome -> reply(outcome, parsed.noValueOnSuccess()))
+                            .exceptionally(KeysEndpoint::failure)
+                            .thenApply(reply -> {
+                                metrics.completed(method, reply.status(), time.nanos() - began);
+                                return reply;
+                            });
+                })
+                .exceptionally(KeysEndpoint::failure);
+    }
+
+    private CompletableFuture<V2Outcome> execute(Request request, boolean isRead, boolean quorum) {
+        if (!isRead) {
+            return RefusedException.future(callback -> node.v2().propose(request, callback));
+        }
+        return quorum
+                ? RefusedException.future(node::linearize).thenApply(_ -> read(request))
+                : CompletableFuture.completedFuture(read(request));
+    }
+
+    private V2Outcome read(Request request) {
+        var depth = request.getRecursive() ? V2Store.Depth.TREE : V2Store.Depth.CHILDREN;
+        return node.v2().store().read(RawText.of(request.getPathBytes()), depth, time.unixNanos());
+    }
+
+    private Reply watch(Request request) {
+        metrics.watchRequests.increment();
+        try {
+            var watcher = node.v2()
+                    .store()
+                    .watch(
+                            RawText.of(request.getPathBytes()),
+                            request.getRecursive(),
+                            request.getStream(),
+                            request.getSince());
+            return withIndexes(Reply.watch(watcher), watcher.startIndex());
+        } catch (V2Watcher.HistoryClearedException cleared) {
+            return Reply.error(cleared.error());
+        }
+    }
+
+    private Reply reply(V2Outcome outcome, boolean noValueOnSuccess) {
+        return switch (outcome) {
+            case V2Outcome.Listed(var listing, long index) ->
+                withIndexes(Reply.json(200, KeysJson.listing(listing)), index);
+            case V2Outcome.Done(var event) -> {
+                boolean deleted = event.action() == V2Action.DELETE || event.action() == V2Action.COMPARE_AND_DELETE;
+                var body = noValueOnSuccess && !deleted ? KeysJson.actionOnly(event.action()) : KeysJson.event(event);
+                yield withIndexes(Reply.json(event.created() ? 201 : 200, body), event.index());
+            }
+            case V2Outcome.Refused(var why) -> Reply.error(why);
+            case V2Outcome.Silent _, V2Outcome.UnknownMethod _ ->
+                throw new IllegalStateException("a write to a key had the outcome " + outcome);
+        };
+    }
+
+    private Reply withIndexes(Reply reply, long index) {
+        return reply.with("X-Etcd-Index", Long.toUnsignedString(index))
+                .with("X-Raft-Index", Long.toUnsignedString(node.v2().appliedIndex()))
+                .with("X-Raft-Term", Long.toUnsignedString(node.term()));
+    }
+
+    private static Reply failure(Throwable failure) {
+        var refusal = RefusedException.of(failure);
+        return refusal == null ? V2Api.failure(failure) : refused(refusal);
+    }
+
+    /// Clients repeat a request at another member after a 5xx, which cannot help one that is too large.
+    static Reply refused(Refusal why) {
+        return Reply.error(
+                why == Refusal.REQUEST_TOO_LARGE
+                        ? new V2Error(V2Error.Code.INVALID_FORM, "http: POST too large", 0)
+                        : new V2Error(V2Error.Code.RAFT_INTERNAL, why.text(), 0));
+    }
+}

@@ -1,0 +1,100 @@
+package dev.cetera.http.v2;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.golang.GoString;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Node;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+
+/// Hashes and checks the passwords of v2 users.
+///
+/// A v2 client sends its password with every request, and bcrypt would take the threads that v3 logins need. So
+/// successful checks are cached, equal concurrent checks share one, and v2 gets only part of the queue. A cache key is
+/// a
+/// salted digest of the stored hash and the password, so a changed password takes effect at once.
+///
+/// Thread-safe; no method blocks.
+final class Passwords {
+    private static final int MAX_CACHED = 1024;
+
+    /// Half of the smallest queue of the password threads.
+    private static final int MAX_RUNNING = 32;
+
+    private final Node node;
+    private final Semaphore running = new Semaphore(MAX_RUNNING);
+
+    @GuardedBy("this")
+    private final SequencedMap<ByteString, CompletableFuture<Boolean>> checks = new LinkedHashMap<>(16, 0.75f, true);
+
+    /// Created on first use, because most members never check a v2 password.
+    private static final class Salt {
+        static final byte[] BYTES = new byte[16];
+
+        static {
+            new SecureRandom().nextBytes(BYTES);
+        }
+
+        private Salt() {}
+    }
+
+    Passwords(Node node) {
+        this.node = node;
+    }
+
+    CompletableFuture<String> hash(String password) {
+        return this.<ByteString>limited(callback -> node.v2().hashPassword(password, callback))
+                .thenApply(ByteString::toStringUtf8);
+    }
+
+    synchronized CompletableFuture<Boolean> matches(String hash, ByteString password) {
+        var stored = ByteString.copyFromUtf8(hash);
+        var key = digest(stored, password);
+        var known = checks.get(key);
+        if (known != null) {
+            return known;
+        }
+        var check = this.<Boolean>limited(callback -> node.v2().checkPassword(stored, GoString.of(password), callback));
+        checks.put(key, check);
+        if (checks.size() > MAX_CACHED) {
+            var _ = checks.pollFirstEntry();
+        }
+        var _ = check.whenComplete((matched, _) -> {
+            if (!Boolean.TRUE.equals(matched)) {
+                forget(key);
+            }
+        });
+        return check;
+    }
+
+    private synchronized void forget(ByteString key) {
+        checks.remove(key);
+    }
+
+    private <T> CompletableFuture<T> limited(Consumer<Callback<T>> operation) {
+        if (!running.tryAcquire()) {
+            return CompletableFuture.failedFuture(new RefusedException(Refusal.TOO_MANY_REQUESTS));
+        }
+        return RefusedException.future(operation).whenComplete((_, _) -> running.release());
+    }
+
+    private static ByteString digest(ByteString hash, ByteString password) {
+        try {
+            var digest = MessageDigest.getInstance("SHA-256");
+            digest.update(Salt.BYTES);
+            digest.update(hash.toByteArray());
+            digest.update((byte) 0);
+            return ByteString.copyFrom(digest.digest(password.toByteArray()));
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new AssertionError("every JDK has SHA-256", impossible);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.cetera.http.v2;
+
+import dev.cetera.golang.GoJson;
+import dev.cetera.http.Response;
+import dev.cetera.v2.V2Error;
+import dev.cetera.v2.V2Watcher;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// A response of the v2 API. Its body can be written once.
+///
+/// @param watcher if not null, its events follow the body; the receiver of the reply must close it
+record Reply(
+        int status,
+        Map<String, String> headers,
+        Body body,
+        @Nullable V2Watcher watcher) {
+    private static final Map<String, String> JSON = Map.of("Content-Type", Response.JSON);
+
+    static Reply empty(int status) {
+        return new Reply(status, Map.of(), new Body(), null);
+    }
+
+    static Reply json(int status, String json) {
+        return json(status, new Body().raw(json));
+    }
+
+    static Reply json(int status, Body body) {
+        return new Reply(status, JSON, body, null);
+    }
+
+    static Reply watch(V2Watcher watcher) {
+        return new Reply(200, JSON, new Body(), watcher);
+    }
+
+    static Reply text(int status, String text) {
+        return new Reply(status, Map.of("Content-Type", "text/plain; charset=utf-8"), new Body().raw(text), null);
+    }
+
+    static Reply methodNotAllowed() {
+        return text(405, "Method Not Allowed\n").with("X-Content-Type-Options", "nosniff");
+    }
+
+    /// An error of the members, stats or auth endpoints.
+    static Reply message(int status, String message) {
+        return json(status, "{\"message\":" + GoJson.quote(message) + "}");
+    }
+
+    /// An error of the keys endpoint.
+    static Reply error(V2Error error) {
+        int status = switch (error.code()) {
+            case KEY_NOT_FOUND -> 404;
+            case NOT_A_FILE, DIRECTORY_NOT_EMPTY -> 403;
+            case COMPARE_FAILED, KEY_EXISTS -> 412;
+            case UNAUTHORIZED -> 401;
+            case RAFT_INTERNAL -> 500;
+            default -> 400;
+        };
+        return json(status, KeysJson.error(error)).with("X-Etcd-Index", Long.toUnsignedString(error.index()));
+    }
+
+    Reply with(String header, String value) {
+        var more = new HashMap<>(headers);
+        more.put(header, value);
+        return new Reply(status, more, body, watcher);
+    }
+
+    Reply withStatus(int other) {
+        return new Reply(other, headers, body, watcher);
+    }
+}

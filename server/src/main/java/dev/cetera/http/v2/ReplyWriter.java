@@ -1,0 +1,175 @@
+package dev.cetera.http.v2;
+
+import dev.cetera.http.json.HttpResponseSink;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.memory.Reservation;
+import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.v2.V2Watcher;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Writes one [Reply]. A long body or a watch is sent in pieces, one per turn of the event loop and only while the
+/// channel is writable, so it neither delays other connections nor accumulates in memory. An idle watch has no timeout.
+/// Confined to the event loop.
+final class ReplyWriter {
+    private static final int PIECE_CHARS = 16 << 10;
+
+    private final ChannelHandlerContext ctx;
+    private final HttpResponseSink sink;
+    private final boolean isHead;
+    private final MemoryBudget streams;
+    private final long headBytes;
+    private final ConnectionDeadline stalled;
+    private @Nullable Body body;
+    private @Nullable V2Watcher watcher;
+    private @Nullable Reservation reservation;
+    private boolean blocked;
+    private boolean scheduled;
+    private boolean closed;
+
+    /// @param streams the budget for watches
+    /// @param headBytes the memory that the request's head takes
+    /// @param stallMillis how long a client may read nothing of a pending response
+    ReplyWriter(
+            ChannelHandlerContext ctx, HttpRequest request, MemoryBudget streams, long headBytes, long stallMillis) {
+        this.ctx = ctx;
+        this.sink = new HttpResponseSink(ctx, request);
+        this.isHead = request.method().equals(HttpMethod.HEAD);
+        this.streams = streams;
+        this.headBytes = headBytes;
+        this.stalled = new ConnectionDeadline(stallMillis);
+    }
+
+    void sendContinue() {
+        sink.goOn();
+    }
+
+    void requestEnded() {
+        sink.requestEnded();
+    }
+
+    /// @param overloaded replaces a watch that does not fit into the budget
+    void write(Reply reply, Supplier<Reply> overloaded) {
+        watcher = reply.watcher();
+        if (closed) {
+            close();
+        } else if (watcher == null) {
+            writeBody(reply);
+        } else if (reserve()) {
+            watcher.onChange(this::wake);
+            body = reply.body();
+            sink.begin(reply.status(), reply.headers());
+            ctx.flush();
+            resume();
+        } else {
+            closeWatcher();
+            writeBody(overloaded.get());
+        }
+    }
+
+    private void writeBody(Reply reply) {
+        var text = new StringBuilder();
+        reply.body().drainTo(text, PIECE_CHARS);
+        if (reply.body().isEmpty()) {
+            sink.all(reply.status(), reply.headers(), encode(text));
+            return;
+        }
+        sink.begin(reply.status(), reply.headers());
+        if (isHead) {
+            sink.end(Map.of());
+            return;
+        }
+        body = reply.body();
+        sink.piece(encode(text));
+        resume();
+    }
+
+    private boolean reserve() {
+        try (var account = streams.open()) {
+            reservation = account.reserve(() -> {});
+            return reservation.pin() && reservation.growTo(ClientMemory.STREAM_BYTES + headBytes);
+        }
+    }
+
+    /// For any thread.
+    private void wake() {
+        try {
+            ctx.executor().execute(this::resume);
+        } catch (RejectedExecutionException _) {
+            // The member has stopped, and its connections are closed.
+        }
+    }
+
+    /// Continues the response, if it is waiting for events or for the client.
+    void resume() {
+        if (body != null && !scheduled) {
+            scheduled = true;
+            // Unlike an executed task, a scheduled one waits until the event loop has polled its other channels.
+            var _ = ctx.executor().schedule(this::writePiece, 0, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void writePiece() {
+        scheduled = false;
+        var pending = body;
+        if (pending == null || isBlocked()) {
+            return;
+        }
+        // Clients of a stream parse each chunk by itself, so a piece never spans two events.
+        var event = pending.isEmpty() && watcher != null ? watcher.poll() : null;
+        if (event != null) {
+            pending.append(KeysJson.event(event));
+        }
+        if (!pending.isEmpty()) {
+            var text = new StringBuilder();
+            pending.drainTo(text, PIECE_CHARS);
+            sink.piece(encode(text));
+            resume();
+        } else if (watcher == null || watcher.isFinished()) {
+            close();
+            sink.end(Map.of());
+        }
+    }
+
+    private boolean isBlocked() {
+        boolean wasBlocked = blocked;
+        blocked = !ctx.channel().isWritable();
+        if (!blocked) {
+            stalled.stop();
+        } else if (!wasBlocked) {
+            stalled.start(ctx);
+        }
+        return blocked;
+    }
+
+    private ByteBuf encode(CharSequence text) {
+        return ByteBufUtil.writeUtf8(ctx.alloc(), text);
+    }
+
+    /// Releases what the response holds. Idempotent.
+    void close() {
+        closed = true;
+        body = null;
+        stalled.stop();
+        closeWatcher();
+    }
+
+    private void closeWatcher() {
+        if (watcher != null) {
+            watcher.close();
+            watcher = null;
+        }
+        if (reservation != null) {
+            reservation.release();
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package dev.cetera.http.v2;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.golang.GoDuration;
+import dev.cetera.golang.GoJson;
+import dev.cetera.golang.GoTime;
+import dev.cetera.metrics.AppendStats;
+import dev.cetera.node.Node;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.stream.Collectors;
+
+/// Serves `/v2/stats/self`, `/leader` and `/store`. Thread-safe.
+final class StatsEndpoint {
+    private final Node node;
+    private final AppendStats appends;
+
+    StatsEndpoint(Node node, AppendStats appends) {
+        this.node = node;
+        this.appends = appends;
+    }
+
+    Reply store() {
+        return Reply.json(
+                200,
+                node.v2().store().stats().entrySet().stream()
+                        .map(count -> "\"" + count.getKey() + "\":" + Long.toUnsignedString(count.getValue()))
+                        .collect(Collectors.joining(",", "{", "}")));
+    }
+
+    Reply self() {
+        var self = node.v2().membership().member(node.memberId());
+        long leader = node.v2().leaderId();
+        var leaderSince = appends.leaderSince();
+        return Reply.json(
+                200,
+                "{\"name\":" + GoJson.quote(self == null ? "" : self.name())
+                        + ",\"id\":\"" + MemberId.text(node.memberId())
+                        + "\",\"state\":\"" + (node.isLeader() ? "StateLeader" : "StateFollower")
+                        + "\",\"startTime\":\"" + GoTime.text(appends.startTime())
+                        + "\",\"leaderInfo\":{\"leader\":\"" + (leader == 0 ? "" : MemberId.text(leader))
+                        + "\",\"uptime\":\"" + GoDuration.text(Duration.between(leaderSince, Instant.now()))
+                        + "\",\"startTime\":\"" + GoTime.text(leaderSince) + "\"}"
+                        + traffic("recv", appends.received()) + traffic("send", appends.sent()) + "}");
+    }
+
+    private static String traffic(String direction, AppendStats.Traffic traffic) {
+        var prefix = ",\"" + direction;
+        var count = prefix + "AppendRequestCnt\":" + traffic.count();
+        return traffic.perSecond() == 0
+                ? count
+                : count + prefix + "PkgRate\":" + number(traffic.perSecond()) + prefix + "BandwidthRate\":"
+                        + number(traffic.bytesPerSecond());
+    }
+
+    Reply leader() {
+        if (!node.isLeader()) {
+            return Reply.message(403, "not current leader");
+        }
+        var followers = node.members().stream()
+                .map(Member::id)
+                .filter(id -> id != node.memberId())
+                .map(id -> "\"" + MemberId.text(id) + "\":" + follower(appends.follower(id)))
+                .sorted()
+                .collect(Collectors.joining(","));
+        return Reply.json(
+                200, "{\"leader\":\"" + MemberId.text(node.memberId()) + "\",\"followers\":{" + followers + "}}");
+    }
+
+    private static String follower(AppendStats.Follower stats) {
+        return "{\"latency\":{\"current\":" + number(stats.current()) + ",\"average\":" + number(stats.average())
+                + ",\"standardDeviation\":" + number(stats.standardDeviation())
+                + ",\"minimum\":" + number(stats.minimum()) + ",\"maximum\":" + number(stats.maximum())
+                + "},\"counts\":{\"fail\":" + stats.failures() + ",\"success\":" + stats.successes() + "}}";
+    }
+
+    private static String number(double value) {
+        return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
+    }
+}

@@ -1,0 +1,35 @@
+package dev.cetera.http.v2;
+
+import com.google.protobuf.ByteString;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One complete request to the v2 API. Immutable.
+///
+/// @param path decoded, as [dev.cetera.golang.RawText]
+/// @param query still encoded, without the question mark
+/// @param commonName of the verified client certificate; null if there is none
+record V2Call(
+        String method,
+        String path,
+        ByteString query,
+        HttpHeaders headers,
+        ByteString body,
+        @Nullable String commonName) {
+    boolean isRead() {
+        return method.equals("GET") || method.equals("HEAD");
+    }
+
+    /// Returns the header's value, or an empty string.
+    String header(String name) {
+        return headers.get(name, "");
+    }
+
+    /// @throws V2Exception with status 405 if the method is none of these
+    void requireMethod(String... allowed) {
+        if (!List.of(allowed).contains(method)) {
+            throw new V2Exception(Reply.methodNotAllowed().with("Allow", String.join(",", allowed)));
+        }
+    }
+}

@@ -1,0 +1,253 @@
+package dev.cetera.http.v2;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.golang.RawText;
+import dev.cetera.http.PercentEncoding;
+import dev.cetera.memory.ClientMemory;
+import dev.cetera.memory.MemoryBudget;
+import dev.cetera.memory.Reservation;
+import dev.cetera.net.ConnectionDeadline;
+import dev.cetera.net.TlsState;
+import dev.cetera.tls.CommonName;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the v2 API on one connection, one request at a time, and passes all other requests down the pipeline.
+/// Confined to the event loop.
+public final class V2Handler extends ChannelInboundHandlerAdapter {
+    /// A client that sends its whole request before it reads should still get the refusal.
+    private static final long MAX_DISCARDED_BYTES = 32 << 20;
+
+    /// The body is held encoded, decoded, and in the log entry.
+    private static final int BODY_COPIES = 3;
+
+    private final Supplier<@Nullable V2Api> api;
+    private final ClientMemory memory;
+    private final long timeoutMillis;
+    private @Nullable Exchange exchange;
+
+    /// @param api null until the member serves clients
+    /// @param timeoutMillis for receiving a body, and for a client that reads nothing
+    public V2Handler(Supplier<@Nullable V2Api> api, ClientMemory memory, long timeoutMillis) {
+        this.api = api;
+        this.memory = memory;
+        this.timeoutMillis = timeoutMillis;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (message instanceof HttpRequest request) {
+            cancel();
+            if (begin(ctx, request)) {
+                return;
+            }
+        }
+        if (exchange != null && message instanceof HttpContent content) {
+            try {
+                exchange.content(content);
+            } finally {
+                content.release();
+            }
+        } else {
+            ctx.fireChannelRead(message);
+        }
+    }
+
+    private boolean begin(ChannelHandlerContext ctx, HttpRequest request) {
+        var target = request.uri();
+        var served = api.get();
+        if (served == null
+                || !target.startsWith("/v2/")
+                || request.decoderResult().isFailure()) {
+            return false;
+        }
+        var parts = target.split("\\?", 2);
+        var path = RawText.of(PercentEncoding.decode(bytes(parts[0]), false));
+        var route = served.route(path);
+        if (route == null) {
+            return false;
+        }
+        exchange = new Exchange(ctx, served, route, request, path, bytes(parts.length > 1 ? parts[1] : ""));
+        exchange.begin();
+        return true;
+    }
+
+    private static ByteString bytes(String latin1) {
+        return ByteString.copyFrom(latin1, StandardCharsets.ISO_8859_1);
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        if (exchange != null) {
+            exchange.writer.resume();
+        }
+        ctx.fireChannelWritabilityChanged();
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        cancel();
+    }
+
+    private void cancel() {
+        if (exchange != null) {
+            exchange.release();
+            exchange.writer.close();
+            exchange = null;
+        }
+    }
+
+    /// One request, from its head to the end of its response.
+    private final class Exchange {
+        private final ChannelHandlerContext ctx;
+        private final V2Api served;
+        private final V2Api.Route route;
+        private final HttpRequest head;
+        private final String path;
+        private final ByteString query;
+        private final ReplyWriter writer;
+        private final ConnectionDeadline bodyDeadline = new ConnectionDeadline(timeoutMillis);
+        private final MemoryBudget.Account account = memory.requests().open();
+        private final Reservation reservation;
+        private final long headBytes;
+        private ByteString body = ByteString.EMPTY;
+        private long discarded;
+        private boolean receiving = true;
+
+        Exchange(
+                ChannelHandlerContext ctx,
+                V2Api served,
+                V2Api.Route route,
+                HttpRequest head,
+                String path,
+                ByteString query) {
+            this.ctx = ctx;
+            this.served = served;
+            this.route = route;
+            this.head = head;
+            this.path = path;
+            this.query = query;
+            long bytes = (long) BODY_COPIES * head.uri().length();
+            for (var header : head.headers()) {
+                bytes += ClientMemory.HEADER_BYTES
+                        + header.getKey().length()
+                        + header.getValue().length();
+            }
+            this.headBytes = bytes;
+            this.writer = new ReplyWriter(ctx, head, memory.streams(), headBytes, timeoutMillis);
+            this.reservation = account.reserve(() -> ctx.executor().execute(() -> refuse(Refusal.TOO_MANY_REQUESTS)));
+        }
+
+        void begin() {
+            bodyDeadline.start(ctx);
+            if (HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
+                refuse(Refusal.REQUEST_TOO_LARGE);
+            } else if (!reserve(0)) {
+                refuse(Refusal.TOO_MANY_REQUESTS);
+            } else if (HttpUtil.is100ContinueExpected(head)) {
+                writer.sendContinue();
+            }
+        }
+
+        private boolean reserve(long bodyBytes) {
+            return reservation.growTo(ClientMemory.CALL_BYTES + headBytes + BODY_COPIES * bodyBytes);
+        }
+
+        void content(HttpContent content) {
+            discarded += receiving ? 0 : content.content().readableBytes();
+            if (content.decoderResult().isFailure() || discarded > MAX_DISCARDED_BYTES) {
+                release();
+                var _ = ctx.close();
+                return;
+            }
+            if (receiving) {
+                append(content.content());
+            }
+            if (content instanceof LastHttpContent) {
+                bodyDeadline.stop();
+                writer.requestEnded();
+                if (receiving) {
+                    dispatch();
+                }
+            }
+        }
+
+        private void append(ByteBuf part) {
+            long size = (long) body.size() + part.readableBytes();
+            reservation.received(part.readableBytes());
+            if (size > route.maxBodyBytes()) {
+                refuse(Refusal.REQUEST_TOO_LARGE);
+            } else if (!reserve(size)) {
+                refuse(Refusal.TOO_MANY_REQUESTS);
+            } else {
+                body = body.concat(ByteString.copyFrom(part.nioBuffer()));
+            }
+        }
+
+        /// The reservation lasts until the work has ended, because a client that leaves cancels nothing.
+        private void dispatch() {
+            if (!reservation.detach()) {
+                refuse(Refusal.TOO_MANY_REQUESTS);
+                return;
+            }
+            var call = new V2Call(head.method().name(), path, query, head.headers(), body, commonName());
+            release();
+            var _ = served.serve(route, call).thenAccept(reply -> {
+                reservation.release();
+                try {
+                    ctx.executor().execute(() -> write(reply));
+                } catch (RejectedExecutionException _) {
+                    // The member has stopped, and its connections are closed.
+                }
+            });
+        }
+
+        private void write(Reply reply) {
+            writer.write(reply, () -> served.refuse(route, Refusal.TOO_MANY_REQUESTS));
+        }
+
+        private void refuse(Refusal why) {
+            if (receiving) {
+                stopReceiving();
+                write(served.refuse(route, why));
+            }
+        }
+
+        private void stopReceiving() {
+            receiving = false;
+            body = ByteString.EMPTY;
+            reservation.close();
+            account.close();
+        }
+
+        void release() {
+            stopReceiving();
+            bodyDeadline.stop();
+        }
+
+        /// Only the client's own certificate counts. etcd also tries its issuers, which lets a user named like the CA
+        /// stand for all of its certificates.
+        private @Nullable String commonName() {
+            var session = served.certificatesNameUsers() ? TlsState.session(ctx.channel()) : null;
+            try {
+                return session != null && session.getPeerCertificates()[0] instanceof X509Certificate leaf
+                        ? CommonName.of(leaf)
+                        : null;
+            } catch (SSLPeerUnverifiedException _) {
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+package dev.cetera.node.request;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.cluster.Membership;
+import dev.cetera.node.BlockingExecutor;
+import dev.cetera.node.Callback;
+import dev.cetera.node.V2Backend;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.v2.V2Outcome;
+import dev.cetera.v2.V2Reader;
+
+/// Implements [V2Backend] on an [Engine]. Thread-safe.
+///
+/// @param passwords the executor for bcrypt
+record V2Requests(Engine engine, BlockingExecutor passwords) implements V2Backend {
+    @Override
+    public V2Reader store() {
+        return engine.machine().v2();
+    }
+
+    @Override
+    public void propose(Request request, Callback<V2Outcome> callback) {
+        engine.proposer().proposeV2(request, callback);
+    }
+
+    @Override
+    public long appliedIndex() {
+        return engine.appliedIndex();
+    }
+
+    @Override
+    public long leaderId() {
+        return engine.status().leader();
+    }
+
+    @Override
+    public Membership membership() {
+        return engine.membership();
+    }
+
+    @Override
+    public void hashPassword(String password, Callback<ByteString> callback) {
+        passwords.later(callback, () -> callback.done(engine.hashing().hash(password)));
+    }
+
+    @Override
+    public void checkPassword(ByteString hash, String password, Callback<Boolean> callback) {
+        passwords.later(callback, () -> callback.done(engine.hashing().matches(hash, password)));
+    }
+}
