@@ -2,7 +2,7 @@ package dev.cetera.ctl;
 
 import dev.cetera.client.EtcdException;
 import dev.cetera.ctl.command.Commands;
-import dev.cetera.ctl.command.VersionCommand;
+import dev.cetera.ctl.command.Program;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.CommandLine;
 import dev.cetera.ctl.line.Help;
@@ -15,15 +15,18 @@ import dev.cetera.ctl.session.Terminal;
 import dev.cetera.ctl.v2.V2Ctl;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Product;
 import java.io.IOException;
 import java.util.List;
 
 /// One run of the program.
 public final class Ctl {
     private final Terminal terminal;
+    private final Program program;
 
     public Ctl(Terminal terminal) {
         this.terminal = terminal;
+        this.program = Program.of(terminal.environment());
     }
 
     /// Does what the line says, and returns the exit code.
@@ -37,7 +40,7 @@ public final class Ctl {
     }
 
     private int runUnflushed(List<String> arguments) {
-        var api = terminal.environment().getOrDefault("ETCDCTL_API", "");
+        var api = program.isEtcdutl() ? "" : terminal.environment().getOrDefault("ETCDCTL_API", "");
         if (api.equals("2")) {
             return new V2Ctl(terminal).run(arguments);
         }
@@ -45,11 +48,16 @@ public final class Ctl {
             terminal.err().println("unsupported API version " + api);
             return ExitCode.ERROR.code();
         }
+        if (arguments.equals(List.of("--version"))) {
+            Program.versionLines(program.root(), program.release()).forEach(terminal.out()::println);
+            terminal.out().println(Product.versionLine());
+            return ExitCode.SUCCESS.code();
+        }
         CommandLine<Session> line;
         try {
-            line = CommandLine.read(Commands.ROOT, arguments);
+            line = CommandLine.read(program.root(), arguments);
         } catch (CommandLine.NoSuchCommandException e) {
-            e.explained(Commands.PROGRAM).forEach(terminal.err()::println);
+            e.explained(program.root().name()).forEach(terminal.err()::println);
             return ExitCode.ERROR.code();
         } catch (UsageException e) {
             return badUsage(arguments, e);
@@ -58,7 +66,7 @@ public final class Ctl {
             page(line.command(), Help.Trigger.WHEN_ASKED_FOR);
             return ExitCode.SUCCESS.code();
         }
-        if (line.command() == Commands.HELP) {
+        if (line.command().name().equals(Commands.HELP.name())) {
             return help(line.words());
         }
         var action = line.command().action();
@@ -120,8 +128,8 @@ public final class Ctl {
     }
 
     private int help(List<String> words) {
-        var command = CommandLine.named(Commands.ROOT, words);
-        if (command == Commands.ROOT && !words.isEmpty()) {
+        var command = CommandLine.named(program.root(), words);
+        if (command == program.root() && !words.isEmpty()) {
             terminal.err()
                     .print("Unknown help topic "
                             + words.stream().map(each -> "`" + each + "`").toList() + ".");
@@ -133,7 +141,7 @@ public final class Ctl {
     /// The error, the page of the command that it is about, and the error again: what etcdctl prints.
     private int badUsage(List<String> arguments, UsageException error) {
         terminal.err().println("Error: " + error.getMessage());
-        page(CommandLine.named(Commands.ROOT, arguments), Help.Trigger.WHEN_ASKED_FOR);
+        page(CommandLine.named(program.root(), arguments), Help.Trigger.WHEN_ASKED_FOR);
         terminal.out().flush();
         terminal.err().println();
         terminal.err().println("Error: " + error.getMessage());
@@ -141,7 +149,8 @@ public final class Ctl {
     }
 
     private void page(Command<Session> command, Help.Trigger trigger) {
-        terminal.out().print(Help.page(command, VersionCommand.VERSION, VersionCommand.API_VERSION, trigger));
+        var release = program.release();
+        terminal.out().print(Help.page(command, release.text(), release.shortText(), trigger));
     }
 
     private void warn(String text) {

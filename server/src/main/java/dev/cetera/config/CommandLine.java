@@ -2,6 +2,7 @@ package dev.cetera.config;
 
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
+import dev.cetera.version.Product;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -61,7 +62,7 @@ public final class CommandLine {
     private static String version(String release) {
         return "etcd Version: " + release
                 + "\nGit SHA: Not provided\n" + "Go Version: java"
-                + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n";
+                + Runtime.version().feature() + "\nGo OS/Arch: " + platform() + "\n" + Product.versionLine() + "\n";
     }
 
     /// `linux/amd64` and the like.

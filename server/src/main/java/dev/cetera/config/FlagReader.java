@@ -4,6 +4,7 @@ import dev.cetera.config.FlagValues.BadLiteral;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
 import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -98,10 +99,17 @@ final class FlagReader {
         if (flags.bool("version")) {
             throw new VersionRequested(requestedRelease(environment));
         }
-        if (flags.text("config-file").isEmpty()) {
+        var file = flags.text("config-file");
+        if (file.isEmpty() && calledEtcd(environment)) {
+            file = environment.getOrDefault(flags.spec("config-file").variable(), "");
+        }
+        if (file.isEmpty()) {
             readEnvironment(environment);
         } else {
-            readFile(flags.text("config-file"));
+            readFile(file);
+        }
+        if (calledEtcd(environment) && !flags.isSet("initial-cluster-release")) {
+            flags.putDefault("initial-cluster-release", "latest");
         }
         OldNames.resolve(flags, notes);
         FeatureGate.check(flags, notes);
@@ -135,8 +143,13 @@ final class FlagReader {
     private String requestedRelease(Map<String, String> environment) {
         var spec = flags.spec("initial-cluster-release");
         var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
-        return Objects.requireNonNullElse(Releases.named(name), Releases.DEFAULT)
-                .text();
+        var fallback = calledEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
+        return Objects.requireNonNullElse(Releases.named(name), fallback).text();
+    }
+
+    /// Whether a package's launcher was called as `etcd`, and so stands for etcd's newest release.
+    private static boolean calledEtcd(Map<String, String> environment) {
+        return "etcd".equals(environment.get(Product.PROGRAM_VARIABLE));
     }
 
     /// The lines to log, also after [#read] has failed.

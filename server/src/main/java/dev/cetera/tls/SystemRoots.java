@@ -1,5 +1,6 @@
 package dev.cetera.tls;
 
+import dev.cetera.golang.GoCaBundles;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,23 +9,13 @@ import java.util.Map;
 /// Loads the system's trusted CAs from the bundle that Go programs use. The JDK's own trust store would lack a CA that
 /// an organization has installed. Stateless.
 final class SystemRoots {
-    /// One for each kind of system; the first that is there counts.
-    private static final List<String> BUNDLES = List.of(
-            "/etc/ssl/certs/ca-certificates.crt",
-            "/etc/pki/tls/certs/ca-bundle.crt",
-            "/etc/ssl/ca-bundle.pem",
-            "/etc/pki/tls/cacert.pem",
-            "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-            "/etc/ssl/cert.pem");
-
     private SystemRoots() {}
 
     /// Empty when there is no such file.
     ///
     /// @param environment in which `SSL_CERT_FILE` may name another one
     static List<X509Certificate> of(Map<String, String> environment) {
-        var named = environment.getOrDefault("SSL_CERT_FILE", "");
-        for (var bundle : named.isEmpty() ? BUNDLES : List.of(named)) {
+        for (var bundle : GoCaBundles.candidates(environment)) {
             try {
                 return certificates(bundle, Pem.blocks(Pem.read(bundle)));
             } catch (TlsException absent) {

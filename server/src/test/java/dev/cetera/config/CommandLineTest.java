@@ -8,9 +8,14 @@ import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Output;
 import dev.cetera.config.Config.Verbosity;
 import dev.cetera.config.Note.Weight;
+import dev.cetera.version.Releases;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -280,6 +285,28 @@ final class CommandLineTest {
     void versionIsPrintedDespiteInvalidVariables() {
         var invalid = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.9", "ETCD_SNAPSHOT_COUNT", "many");
         assertThat(version(invalid, "--version")).isEqualTo("etcd Version: 3.3.27");
+    }
+
+    @Test
+    void underTheNameEtcdTheNewestReleaseIsTheDefault(@TempDir Path directory) throws IOException {
+        var etcd = Map.of("CETERA_PROGRAM", "etcd");
+        var file = Files.writeString(directory.resolve("etcd.yml"), "name: from-file\n")
+                .toString();
+        assertThat(version(etcd, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
+        assertThat(initialRelease(etcd)).isEqualTo("latest");
+        assertThat(initialRelease(etcd, "--config-file", file)).isEqualTo("latest");
+        assertThat(initialRelease(etcd, "--initial-cluster-release=3.5")).isEqualTo("3.5");
+        assertThat(initialRelease(Map.of("CETERA_PROGRAM", "cetera"))).isEqualTo("3.3");
+
+        Files.writeString(Path.of(file), "initial-cluster-release: '3.6'\n");
+        assertThat(initialRelease(Map.of("CETERA_PROGRAM", "etcd", "ETCD_CONFIG_FILE", file)))
+                .isEqualTo("3.6");
+        assertThat(initialRelease(Map.of("ETCD_CONFIG_FILE", file))).isEqualTo("3.3");
+    }
+
+    private static String initialRelease(Map<String, String> environment, String... args) {
+        var run = (Outcome.Run) CommandLine.read(List.of(args), environment);
+        return run.config().settings().text("initial-cluster-release");
     }
 
     private static String version(Map<String, String> environment, String... args) {

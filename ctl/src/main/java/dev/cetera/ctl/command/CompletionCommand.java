@@ -14,15 +14,22 @@ final class CompletionCommand {
             List.of(),
             List.of(
                     Command.of(
-                            "bash", "Prints the completion script for bash", session -> print(session, all().bash())),
-                    Command.of("zsh", "Prints the completion script for zsh", session -> print(session, all().zsh())),
+                            "bash",
+                            "Prints the completion script for bash",
+                            session -> print(session, all(session).bash())),
                     Command.of(
-                            "fish", "Prints the completion script for fish", session -> print(session, all().fish()))));
+                            "zsh",
+                            "Prints the completion script for zsh",
+                            session -> print(session, all(session).zsh())),
+                    Command.of(
+                            "fish",
+                            "Prints the completion script for fish",
+                            session -> print(session, all(session).fish()))));
 
     private CompletionCommand() {}
 
-    private static Completion all() {
-        return new Completion(Commands.ROOT);
+    private static Completion all(Session session) {
+        return new Completion(session.line().command().root());
     }
 
     private static void print(Session session, String script) throws CommandException {

@@ -2,6 +2,7 @@ package dev.cetera.ctl.line;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A word of the command line with what follows it: either a group of commands or something to do. Immutable,
@@ -19,6 +20,7 @@ public final class Command<S> {
     private final String story;
     private final List<Flag> flags;
     private final List<Flag> inherited;
+    private final List<Flag> fixed;
     private final List<Command<S>> children;
     private final @Nullable Action<S> action;
     private @Nullable Command<S> parent;
@@ -29,6 +31,7 @@ public final class Command<S> {
             String story,
             List<Flag> flags,
             List<Flag> inherited,
+            List<Flag> fixed,
             List<Command<S>> children,
             @Nullable Action<S> action) {
         this.use = use;
@@ -36,6 +39,7 @@ public final class Command<S> {
         this.story = story;
         this.flags = List.copyOf(flags);
         this.inherited = List.copyOf(inherited);
+        this.fixed = List.copyOf(fixed);
         this.children = List.copyOf(children);
         this.action = action;
         this.children.forEach(child -> child.parent = this);
@@ -45,19 +49,48 @@ public final class Command<S> {
     ///
     /// @param use its name, followed by what its arguments are called
     public static <S> Command<S> of(String use, String summary, Action<S> action, Flag... flags) {
-        return new Command<>(use, summary, "", List.of(flags), List.of(), List.of(), action);
+        return new Command<>(use, summary, "", List.of(flags), List.of(), List.of(), List.of(), action);
     }
 
     /// Commands under one word.
     ///
     /// @param inherited flags of all its commands
     public static <S> Command<S> group(String use, String summary, List<Flag> inherited, List<Command<S>> children) {
-        return new Command<>(use, summary, "", List.of(), inherited, children, null);
+        return new Command<>(use, summary, "", List.of(), inherited, List.of(), children, null);
     }
 
     /// With a longer description.
     public Command<S> telling(String longer) {
-        return new Command<>(use, summary, longer, flags, inherited, children, action);
+        return new Command<>(use, summary, longer, flags, inherited, fixed, children, action);
+    }
+
+    /// Returns a deep copy, which another group can adopt.
+    public Command<S> copy() {
+        var copies = children.stream().map(Command::copy).toList();
+        return new Command<>(use, summary, story, flags, inherited, fixed, copies, action);
+    }
+
+    /// Accepts only these of its flags. The others keep their defaults, which actions can still read.
+    public Command<S> accepting(String... names) {
+        Predicate<Flag> accepted = flag -> List.of(names).contains(flag.name());
+        return new Command<>(
+                use,
+                summary,
+                story,
+                flags.stream().filter(accepted).toList(),
+                inherited.stream().filter(accepted).toList(),
+                ownFlags().stream().filter(accepted.negate()).toList(),
+                children,
+                action);
+    }
+
+    public Command<S> root() {
+        return path().getFirst();
+    }
+
+    /// The flags that it, or a group that it is in, does not [accept][#accepting].
+    List<Flag> fixedFlags() {
+        return path().stream().flatMap(command -> command.fixed.stream()).toList();
     }
 
     public String name() {

@@ -61,7 +61,7 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
     public static <S> CommandLine<S> flags(Command<S> command, List<String> line) throws UsageException {
         var known = new ArrayList<>(command.allFlags());
         known.add(HELP);
-        var reader = new Reader(new Flags(known), line);
+        var reader = new Reader(new Flags(known, command.fixedFlags()), line);
         reader.read();
         var action = reader.flags.is(HELP.name()) ? Action.HELP : Action.THE_COMMAND;
         int before = reader.dashes < 0 ? reader.words.size() : reader.dashes;

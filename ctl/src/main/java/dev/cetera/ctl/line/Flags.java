@@ -17,14 +17,26 @@ public final class Flags {
     private final Map<String, Flag> known = new HashMap<>();
     private final Map<String, String> values = new HashMap<>();
     private final Set<String> given = new HashSet<>();
+    private final Map<String, String> fixed = new HashMap<>();
 
     public Flags(List<Flag> flags) {
+        this(flags, List.of());
+    }
+
+    /// @param fixedFlags flags that can be read but not set
+    Flags(List<Flag> flags, List<Flag> fixedFlags) {
+        fixedFlags.forEach(flag -> fixed.put(flag.name(), flag.initial()));
         flags.forEach(flag -> known.put(flag.name(), flag));
     }
 
     /// Whether it was on the command line.
     public boolean isGiven(String name) {
         return given.contains(name);
+    }
+
+    /// Whether the command line may set it.
+    public boolean accepts(String name) {
+        return known.containsKey(name);
     }
 
     public String text(String name) {
@@ -34,10 +46,11 @@ public final class Flags {
     /// As [RawText], for keys.
     public String raw(String name) {
         var flag = known.get(name);
-        if (flag == null) {
+        var value = flag == null ? fixed.get(name) : values.getOrDefault(name, flag.initial());
+        if (value == null) {
             throw new IllegalArgumentException("no flag --" + name);
         }
-        return values.getOrDefault(name, flag.initial());
+        return value;
     }
 
     public boolean is(String name) {

@@ -7,6 +7,8 @@ import dev.cetera.client.Tls;
 import dev.cetera.client.transport.EndpointAddress;
 import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.golang.GoCaBundles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -93,7 +95,21 @@ public record Target(
             return null;
         }
         var checks = encryption.checks() == Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
-        return TlsContexts.context(encryption.authorities(), encryption.certificate(), encryption.key(), checks);
+        var authorities = encryption.authorities() == null ? systemAuthorities() : encryption.authorities();
+        return TlsContexts.context(authorities, encryption.certificate(), encryption.key(), checks);
+    }
+
+    /// Returns the system's CA bundle if Java has no trust store, as in the packages; otherwise null.
+    private static @Nullable Path systemAuthorities() {
+        var javaTrustStore = Path.of(System.getProperty("java.home"), "lib/security/cacerts");
+        if (Files.exists(javaTrustStore) || System.getProperty("javax.net.ssl.trustStore") != null) {
+            return null;
+        }
+        return GoCaBundles.candidates(System.getenv()).stream()
+                .map(Path::of)
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(null);
     }
 
     public Target at(List<String> others) {

@@ -2,6 +2,7 @@ package dev.cetera.ctl.session;
 
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.golang.RawText;
+import dev.cetera.version.Product;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +76,7 @@ public final class Exec {
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         restoreLocale(builder.environment());
+        builder.environment().remove(Product.PROGRAM_VARIABLE);
         builder.environment().putAll(more);
         try {
             return builder.start();

@@ -59,8 +59,19 @@ public final class GlobalFlags {
 
     private GlobalFlags() {}
 
+    /// Returns [#ALL] with the newest release's output as the default.
+    public static List<Flag> withNewestOutput() {
+        var newest = Flag.text(OUTPUT_RELEASE, "latest", "print the columns and texts of this etcdctl release");
+        return ALL.stream()
+                .map(flag -> flag.name().equals(OUTPUT_RELEASE) ? newest : flag)
+                .toList();
+    }
+
     /// Sets from the environment what the command line has not.
     public static void fromEnvironment(Flags flags, Map<String, String> environment, Warnings warnings) {
+        if (!flags.accepts("endpoints")) {
+            return; // etcdutl reads no variables
+        }
         var rest = new TreeMap<>(environment);
         for (var flag : ALL) {
             var variable = variable(flag);

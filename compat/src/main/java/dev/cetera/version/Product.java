@@ -1,0 +1,29 @@
+package dev.cetera.version;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/// Identifies this build of Cetera, as opposed to the etcd release that it presents. Stateless.
+public final class Product {
+    /// The variable in which a package's launcher passes the name that it was called by, such as `etcdctl`.
+    public static final String PROGRAM_VARIABLE = "CETERA_PROGRAM";
+
+    /// Maven writes it into every jar.
+    private static final String BUILD_PROPERTIES = "/META-INF/maven/dev.cetera/cetera-compat/pom.properties";
+
+    private Product() {}
+
+    /// Returns the last line of `--version`. The version is `unknown` if the classes were not loaded from a jar.
+    public static String versionLine() {
+        var properties = new Properties();
+        try (var in = Product.class.getResourceAsStream(BUILD_PROPERTIES)) {
+            if (in != null) {
+                properties.load(in);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return "Cetera Version: " + properties.getProperty("version", "unknown");
+    }
+}
