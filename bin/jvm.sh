@@ -1,5 +1,5 @@
 # How the JVM is started: for each program its options with their reasons, its class path, and its AOT cache.
-# Sourced by lib.sh.
+# Sourced by lib.sh and by packaging/launcher, with which the packages ship it.
 
 # For a program that compiles while it serves, or measures.
 sparing_compiler=(
@@ -59,6 +59,8 @@ jvm_options() {
     # Netty and protobuf use Unsafe where it is the faster way; the JVM would warn about it at every start.
     --sun-misc-unsafe-memory-access=allow
   )
+  # Keeps machine code out of the AOT cache. It is generated for the CPU of the training run, and can crash on another model.
+  tune -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching
   case $1 in
     server)
       jvm+=(
@@ -141,10 +143,11 @@ use_users_collector() {
 
 # Adds to `jvm` a least size of a member's heap, unless the user has said how large it is to be. In less, a load that comes
 # to a nearly empty member has it collect all the time. What is not used of it takes no memory.
+# Its arguments are added on the same condition.
 least_heap() {
   case $users_options in
     *-Xm[sx]* | *HeapSize=* | *RAM*) ;;
-    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m) ;;
+    *) jvm+=(-XX:MinHeapSize=96m -XX:InitialHeapSize=96m "$@") ;;
   esac
 }
 
@@ -178,23 +181,31 @@ rehearsed() {
   done
 }
 
+# False if the user has selected a class archive: the JVM doesn't take a cache beside an archive of another kind.
+may_use_cache() {
+  case $users_options in
+    *-Xshare* | *-XX:SharedArchiveFile* | *-XX:AOT*) return 1 ;;
+  esac
+}
+
 # Adds the cache of module $1 to `jvm` if there is one that fits, and makes it first if that has not been tried.
 # A program starts without one just as well, only later.
 use_cache() {
   local cache=$root/$1/target/cetera-$1.aot
-  is_tried_jdk || return 0
-  # The JVM doesn't take a cache beside an archive of another kind.
-  case $users_options in
-    *-Xshare* | *-XX:SharedArchiveFile* | *-XX:AOT*) return 0 ;;
-  esac
+  is_tried_jdk && may_use_cache || return 0
   cache_for
   if ! rehearsed "$1"; then
     [ "${CETERA_BUILD:-}" != never ] && may_build "$1" || return 0
     alone rehearse_unless_done "$1"
   fi
+  add_cache "$1" "$cache"
+}
+
+# Adds the cache $2 of module $1 to `jvm`, if it exists.
+add_cache() {
+  [ -e "$2" ] || return 0
   # No word of a cache that the JVM itself turns down, because of CETERA_JAVA_OPTS for instance.
-  [ -e "$cache" ] || return 0
-  jvm+=("-XX:AOTCache=$cache" -Xlog:aot*=off,cds*=off)
+  jvm+=("-XX:AOTCache=$2" -Xlog:aot*=off,cds*=off)
   # Bytes that have turned on the disk would be code that runs, or a member that crashes at each start: it looks at their
   # checksums first, which takes it a tenth of a second, and goes on without a cache. A command would need half as long again.
   [ "$1" != server ] || jvm+=(-XX:+VerifySharedSpaces)
