@@ -37,6 +37,7 @@ public final class Client implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 
     private final ClientConfig config;
+    private final ClientExecutor executor;
     private final Transport transport;
     private final CallInvoker calls;
     /// Tells the application's listeners.
@@ -51,7 +52,8 @@ public final class Client implements AutoCloseable {
     /// @param pool for the [ClientExecutor] that run everything but what [ClientConfig#executor] is for
     Client(ClientConfig config, Executor pool) {
         this.config = config;
-        this.transport = new Transport(settings(config, new ClientExecutor(pool)));
+        this.executor = new ClientExecutor(pool);
+        this.transport = new Transport(settings(config, executor));
         var timeout = config.timeout();
         var defaults = timeout.isZero() ? CallSettings.DEFAULTS : CallSettings.DEFAULTS.withTimeout(timeout);
         this.calls = new CallInvoker(transport, defaults);
@@ -203,6 +205,7 @@ public final class Client implements AutoCloseable {
         keepAlives.close();
         watch.close();
         transport.close();
+        executor.release();
     }
 
     /// The calls of this client over a channel of the user's own.

@@ -34,6 +34,15 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
                 });
     }
 
+    /// Lets each thread of the pool end as soon as it is idle. Tasks still run, because closing a client fails its
+    /// calls
+    /// and notifies their listeners.
+    void release() {
+        if (pool instanceof ThreadPoolExecutor threads) {
+            threads.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
+        }
+    }
+
     /// Waits only while there is no memory even to put the task off.
     @Override
     public void execute(Runnable task) {
