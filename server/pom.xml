@@ -88,6 +88,27 @@
     </dependency>
   </dependencies>
   <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <configuration>
+            <!-- The embedding API. The other packages are internal. -->
+            <sourceFileIncludes>
+              <include>dev/cetera/embed/Cetera.java</include>
+              <include>dev/cetera/embed/MemberBuilder.java</include>
+              <include>dev/cetera/config/Clustering.java</include>
+              <include>dev/cetera/config/Config.java</include>
+              <include>dev/cetera/config/Retention.java</include>
+              <include>dev/cetera/config/Settings.java</include>
+              <include>dev/cetera/config/Url.java</include>
+              <include>dev/cetera/node/RemovedException.java</include>
+            </sourceFileIncludes>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

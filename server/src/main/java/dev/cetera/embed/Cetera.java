@@ -93,6 +93,11 @@ public final class Cetera implements AutoCloseable {
         this.eventLoops = EventLoops.best();
     }
 
+    /// Returns a builder that configures a member with Java types and starts it.
+    public static MemberBuilder builder() {
+        return new MemberBuilder();
+    }
+
     /// Starts a member inside an application. Returns once the member is running, which may be before it can serve
     /// clients; see [#serving] and [#clientAddresses]. Signal handling and the log level are left to the
     /// application. With a discovery service, a new member first waits until all initial members have registered;
@@ -161,6 +166,7 @@ public final class Cetera implements AutoCloseable {
         var running = factory.start(config, metrics, new NodeFactory.PeerAccess(messages, questions, release), fatal);
         member = running;
         var node = running.node();
+        questions.identifyAs(node.memberId());
         follow(node);
         metrics.cluster.follow(
                 node.memberId(),

@@ -1,15 +1,28 @@
 package dev.cetera.lab.client;
 
+import static dev.cetera.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.cetera.client.Client;
 import dev.cetera.config.Config;
 import dev.cetera.embed.Cetera;
+import dev.cetera.embed.MemberBuilder;
+import dev.cetera.embed.MemberBuilder.Release;
+import dev.cetera.lab.cluster.Ports;
 import dev.cetera.testkit.Evidence;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class EmbeddedMemberTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
@@ -41,5 +54,65 @@ class EmbeddedMemberTest {
                         .isEqualTo("hello");
             }
         }
+    }
+
+    @Test
+    void threeMembersFormAClusterInOneJvm() throws Exception {
+        var peerUrls = new TreeMap<String, URI>();
+        var held = new ArrayList<ServerSocket>();
+        for (var name : List.of("a", "b", "c")) {
+            held.add(evidence.closing(Ports.hold()));
+            peerUrls.put(name, URI.create("http://127.0.0.1:" + held.getLast().getLocalPort()));
+        }
+        var members = new ArrayList<Cetera>();
+        for (var name : peerUrls.keySet()) {
+            var builder = onFreePorts(name).peerUrls(peerUrls.get(name)).release(Release.LATEST);
+            peerUrls.forEach(builder::initialMember);
+            held.removeFirst().close();
+            members.add(evidence.closing(builder.start(Throwable::printStackTrace)));
+        }
+        var clients = new ArrayList<Client>();
+        for (var member : members) {
+            clients.add(clientOf(member));
+        }
+
+        await(
+                "a put",
+                PATIENCE,
+                () -> clients.get(0).kv().put("k", "v").header().revision() > 0);
+        members.getFirst().close();
+
+        await(
+                "a get after the first member has closed",
+                PATIENCE,
+                () -> clients.get(2).kv().get("k").count() == 1);
+    }
+
+    @Test
+    void twoMembersOfOneJvmShareNeitherDataNorADirectory() throws Exception {
+        var first = clientOf(evidence.closing(onFreePorts("a").start(Throwable::printStackTrace)));
+        var second = clientOf(evidence.closing(onFreePorts("b").start(Throwable::printStackTrace)));
+
+        assertThatIOException()
+                .isThrownBy(() -> onFreePorts("a").start(Throwable::printStackTrace))
+                .withMessageContaining("lock");
+
+        first.kv().put("k", "v");
+        assertThat(second.kv().get("k").count()).isZero();
+    }
+
+    private MemberBuilder onFreePorts(String name) {
+        var anyPort = URI.create("http://127.0.0.1:0");
+        return Cetera.builder()
+                .name(name)
+                .dataDir(evidence.directory().resolve(name))
+                .clientUrls(anyPort)
+                .peerUrls(anyPort);
+    }
+
+    private Client clientOf(Cetera member) throws Exception {
+        member.awaitServing(PATIENCE.toMillis());
+        return evidence.closing(Client.connect(
+                "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort()));
     }
 }

@@ -79,6 +79,12 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         this.clusterId = clusterId;
     }
 
+    /// Names this member in the header `X-Server-From` of all further calls, as raft requests do. Peers ignore it; a
+    /// proxy between the members needs it to partition them.
+    public void identifyAs(long memberId) {
+        http.identifyAs(memberId);
+    }
+
     // ---- before and beside the log ----
 
     @Override

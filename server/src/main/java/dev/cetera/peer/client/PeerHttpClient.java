@@ -40,6 +40,7 @@ public final class PeerHttpClient implements AutoCloseable {
     private final long idleNanos;
     private final Map<PeerUrl, ConnectionPool> pools = new HashMap<>();
     private volatile boolean closed;
+    private volatile long memberId;
 
     /// A request that is safe to send twice. Immutable.
     ///
@@ -79,7 +80,7 @@ public final class PeerHttpClient implements AutoCloseable {
                     name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT) + " " + url + path + ": " + why);
         }
 
-        private FullHttpRequest toRequest(PeerUrl to) {
+        private FullHttpRequest toRequest(PeerUrl to, long from) {
             var request = new DefaultFullHttpRequest(
                     HttpVersion.HTTP_1_1, method, path, Unpooled.wrappedBuffer(body.asReadOnlyByteBuffer()));
             var headers = request.headers().set("Host", to.address()).set("User-Agent", "Cetera");
@@ -88,6 +89,9 @@ public final class PeerHttpClient implements AutoCloseable {
             }
             if (token != null) {
                 headers.set("Authorization", token);
+            }
+            if (from != 0) {
+                headers.set("X-Server-From", Long.toHexString(from));
             }
             if (clusterId != 0) {
                 headers.set("X-Etcd-Cluster-Id", Long.toHexString(clusterId));
@@ -137,6 +141,11 @@ public final class PeerHttpClient implements AutoCloseable {
                 IDLE_NANOS);
     }
 
+    /// Sets the sender that [#ask] names. Thread-safe.
+    void identifyAs(long sender) {
+        memberId = sender;
+    }
+
     /// Sends a call, and retries it once if a reused connection closes before the response begins. The future fails
     /// only with a [PeerException], whose message begins with the method and the URL.
     CompletableFuture<Response> ask(Call call) {
@@ -154,7 +163,8 @@ public final class PeerHttpClient implements AutoCloseable {
         try {
             loop.execute(() -> send(
                     to,
-                    new PendingRequest(call.toRequest(to), call.maxResponse(), /* retryable= */ true, callback),
+                    new PendingRequest(
+                            call.toRequest(to, memberId), call.maxResponse(), /* retryable= */ true, callback),
                     call.nanos(),
                     "context deadline exceeded"));
         } catch (RejectedExecutionException stopped) {
