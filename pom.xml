@@ -19,7 +19,8 @@
   </licenses>
 
   <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
-       server -> state; client -> api; ctl -> client, state; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
+       server -> state; client -> api; ctl -> client, state; junit -> client, and the jars of server;
+       spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
   <modules>
     <module>testkit</module>
     <module>api</module>
@@ -30,6 +31,8 @@
     <module>client</module>
     <module>ctl</module>
     <module>server</module>
+    <module>junit</module>
+    <module>spring-boot-starter</module>
     <module>lab</module>
     <module>bom</module>
   </modules>
@@ -361,6 +364,7 @@
               <java>
                 <includes>
                   <include>src/*/java/**/*.java</include>
+                  <include>examples/*/src/*/java/**/*.java</include>
                 </includes>
                 <palantirJavaFormat>
                   <version>${palantir.version}</version>

@@ -43,12 +43,22 @@
       </dependency>
       <dependency>
         <groupId>dev.cetera</groupId>
+        <artifactId>cetera-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
         <artifactId>cetera-raft</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.cetera</groupId>
         <artifactId>cetera-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
+        <artifactId>cetera-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,7 +23,7 @@ final class DocsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern FENCE = Pattern.compile("(?ms)^ *```(\\w*)[^\\n]*\\n(.*?)^ *```");
     private static final Pattern PUBLIC_CLASS = Pattern.compile("(?m)^ *public (?:final )?class (\\w+)");
-    private static final Pattern SERVER_API = Pattern.compile("dev\\.cetera\\.(?!client\\.|api\\.)");
+    private static final Pattern SERVER_API = Pattern.compile("dev\\.cetera\\.(?!client\\.|api\\.|junit\\.)");
     private static final Pattern LINK = Pattern.compile("(?m)(?:]\\(|^\\[[^]\\n]+]: +|\\b(?:src|href)=\")([^\\s)\"]+)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+)$");
 
@@ -49,7 +49,14 @@ final class DocsTest {
                     var file = Files.writeString(out.resolve(name.group(1) + ".java"), source);
                     var release = SERVER_API.matcher(source).find() ? "25" : "17";
                     var classPath = System.getProperty("java.class.path");
-                    var options = List.of("--release", release, "-proc:none", "-cp", classPath, "-d", out.toString());
+                    var options = new ArrayList<>(
+                            List.of("--release", release, "-proc:none", "-cp", classPath, "-d", out.toString()));
+                    if (source.contains("dev.cetera.junit.")) {
+                        // From source, so that the lab need not wait for that module's build.
+                        options.addAll(List.of(
+                                "-sourcepath",
+                                ROOT.resolve("junit/src/main/java").toString()));
+                    }
                     var log = new StringWriter();
                     if (!compiler.getTask(log, files, null, options, null, files.getJavaFileObjects(file))
                             .call()) {

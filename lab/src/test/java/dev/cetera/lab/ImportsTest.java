@@ -22,7 +22,7 @@ class ImportsTest {
             disk bolt raftpb wal snap
             heap schema mvcc watch lease auth entry v2 cluster apply
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
-            client.ordering
+            client.ordering junit spring
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl

@@ -10,6 +10,8 @@ public final class Log {
     /// Enough to know a name again.
     private static final int MAX_SHOWN = 128;
 
+    private static volatile String prefix = "";
+
     private final Logger logger;
 
     private Log(Logger logger) {
@@ -18,7 +20,13 @@ public final class Log {
 
     /// The logger of one of etcd's packages, `etcdserver/api/v3rpc` say.
     public static Log of(String etcdPackage) {
-        return new Log(Logger.getLogger(etcdPackage));
+        return new Log(Logger.getLogger(prefix + etcdPackage));
+    }
+
+    /// Places all loggers created from now on below one parent. `cetera-junit` calls this by reflection, on its own
+    /// copy of the class, to keep its members out of the application's log.
+    public static void useParent(String name) {
+        prefix = name + ".";
     }
 
     /// A name or a key that a client chose, as lines show it: no more than its beginning, and no line break.

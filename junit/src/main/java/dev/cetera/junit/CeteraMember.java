@@ -1,0 +1,183 @@
+package dev.cetera.junit;
+
+import dev.cetera.client.Client;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/// A member of a [CeteraCluster]. Its name, ID, endpoint and data stay the same across restarts.
+///
+/// Thread-safe: the operations of a cluster and of its members run one at a time.
+public final class CeteraMember {
+    /// A free port is released before the member binds it, so another program can take it in between.
+    private static final int BIND_ATTEMPTS = 5;
+
+    private final CeteraCluster cluster;
+    private final Network network;
+    private final String name;
+    private final Path dataDir;
+    private final String endpoint;
+    private final String peerUrl;
+    private volatile long id;
+    private volatile @Nullable Server server;
+
+    // Guarded by the cluster.
+    private String directEndpoint = "";
+    private int bindFailures;
+
+    CeteraMember(CeteraCluster cluster, Network network, String name, Path directory) throws IOException {
+        this.cluster = cluster;
+        this.network = network;
+        this.name = name;
+        this.dataDir = directory.resolve(name + ".etcd");
+        this.endpoint = network.listen(new Network.Target(name, Network.Port.CLIENT));
+        this.peerUrl = network.listen(new Network.Target(name, Network.Port.PEER));
+    }
+
+    /// Returns the name: `m0` for the first member.
+    public String name() {
+        return name;
+    }
+
+    /// Returns the member ID, as in response headers and in the member list.
+    public long id() {
+        return id;
+    }
+
+    /// Returns the client URL, such as `http://127.0.0.1:40123`.
+    public String endpoint() {
+        return endpoint;
+    }
+
+    /// Returns the data directory, which is deleted with the cluster.
+    public Path dataDir() {
+        return dataDir;
+    }
+
+    /// Returns a client that uses only this member. The cluster closes it.
+    public Client client() {
+        return cluster.clientOf(List.of(endpoint));
+    }
+
+    /// Returns whether the member has been started and has not ended.
+    public boolean isRunning() {
+        var current = server;
+        // A failed start counts until its reason is known, so that the caller waiting for it gets that reason.
+        return current != null && (current.isAlive() || !current.serving().isDone());
+    }
+
+    /// Shuts the member down as SIGTERM does: it transfers leadership and finishes its calls. Does nothing if the
+    /// member is not running.
+    public void stop() {
+        synchronized (cluster) {
+            var current = server;
+            try {
+                if (current != null) {
+                    current.stop();
+                }
+            } finally {
+                kill();
+            }
+        }
+    }
+
+    /// Ends the member as a crash does: its connections are reset, calls in progress get no response, and leadership
+    /// is not transferred. Does nothing if the member is not running.
+    public void kill() {
+        synchronized (cluster) {
+            network.detach(name);
+            var current = server;
+            server = null;
+            if (current != null) {
+                current.kill();
+            }
+        }
+    }
+
+    /// Starts the member on its data, after stopping it if it is running. Waits until it serves, unless it cannot
+    /// reach a majority; the call that restores the majority then waits for it.
+    ///
+    /// @throws IllegalStateException if the member cannot start
+    public void restart() {
+        synchronized (cluster) {
+            cluster.requireOpen();
+            stop();
+            launch();
+            cluster.awaitServing();
+        }
+    }
+
+    /// Discards all traffic between this member and its clients until [CeteraCluster#heal]. Its peers still reach it.
+    public void disconnectClients() {
+        network.disconnectClients(name);
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+
+    String peerUrl() {
+        return peerUrl;
+    }
+
+    /// The client URL behind the proxy, which faults do not affect. It changes with every start.
+    String directEndpoint() {
+        return directEndpoint;
+    }
+
+    void identify(long memberId) {
+        id = memberId;
+        network.identify(name, memberId);
+    }
+
+    void launch() {
+        try {
+            int clientPort;
+            int peerPort;
+            try (var first = Network.bindFreePort();
+                    var second = Network.bindFreePort()) {
+                clientPort = first.getLocalPort();
+                peerPort = second.getLocalPort();
+            }
+            directEndpoint = Network.url(clientPort);
+            var flags = new ArrayList<>(List.of(
+                    "--name=" + name,
+                    "--data-dir=" + dataDir,
+                    "--listen-client-urls=" + directEndpoint,
+                    "--listen-peer-urls=" + Network.url(peerPort),
+                    "--advertise-client-urls=" + endpoint,
+                    "--initial-advertise-peer-urls=" + peerUrl));
+            network.attach(name, clientPort, peerPort);
+            server = cluster.launch(name, flags);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start member " + name + ": " + e.getMessage(), e);
+        }
+    }
+
+    /// Returns a future that completes when the current run serves or fails; a completed one if there is no run.
+    CompletableFuture<Void> serving() {
+        var current = server;
+        return current == null ? CompletableFuture.completedFuture(null) : current.serving();
+    }
+
+    /// Launches the member again if a port was taken, and throws if its start has failed otherwise.
+    void checkStart() {
+        try {
+            serving().getNow(null);
+        } catch (CompletionException failed) {
+            kill();
+            var cause = failed.getCause() == null ? failed : failed.getCause();
+            var reason = String.valueOf(cause.getMessage());
+            if (!reason.contains("address already in use") || ++bindFailures % BIND_ATTEMPTS == 0) {
+                throw new IllegalStateException("cannot start member " + name + ": " + reason, cause);
+            }
+            launch();
+        }
+    }
+}

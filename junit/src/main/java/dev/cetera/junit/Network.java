@@ -1,0 +1,179 @@
+package dev.cetera.junit;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The TCP proxies in front of a cluster's members, and the faults that they apply.
+///
+/// A connection across a partition stays open and its bytes are discarded, so both ends see only silence. It is reset
+/// when the partition ends, because its stream has a gap. Nothing that was sent into a partition arrives later.
+///
+/// Thread-safe: all state is guarded by this object, which is never held during a read or a write.
+final class Network implements AutoCloseable {
+    /// The address of every proxy and member.
+    static final String HOST = "127.0.0.1";
+
+    private static final int BACKLOG = 512;
+
+    /// The kinds of a member's ports.
+    enum Port {
+        CLIENT,
+        PEER
+    }
+
+    /// One port of one member.
+    record Target(String member, Port port) {}
+
+    private final Map<ServerSocket, Thread> acceptors = new HashMap<>();
+    private final Map<Target, Integer> routes = new HashMap<>();
+    private final Map<Long, String> names = new HashMap<>();
+    private final Map<String, Integer> sides = new HashMap<>();
+    private final Set<String> withoutClients = new HashSet<>();
+    private final Set<ProxyConnection> connections = new HashSet<>();
+    private final Set<ProxyConnection> incomplete = new HashSet<>();
+    private int lastSide;
+
+    @SuppressWarnings("AddressSelection") // a literal; the JDK's loopback address may be ::1
+    static ServerSocket bindFreePort() throws IOException {
+        return new ServerSocket(0, BACKLOG, InetAddress.getByName(HOST));
+    }
+
+    static String url(int port) {
+        return "http://" + HOST + ":" + port;
+    }
+
+    /// Opens a proxy and returns its URL. It resets connections while the member is not [attached][#attach].
+    synchronized String listen(Target target) throws IOException {
+        var socket = bindFreePort();
+        var acceptor = Threads.daemon("accept-" + target.member(), () -> accept(socket, target));
+        acceptors.put(socket, acceptor);
+        acceptor.start();
+        return url(socket.getLocalPort());
+    }
+
+    private void accept(ServerSocket socket, Target target) {
+        while (!socket.isClosed()) {
+            try {
+                open(socket.accept(), target);
+            } catch (IOException closedOrAborted) {
+                // The loop's condition distinguishes the two.
+            }
+        }
+    }
+
+    private synchronized void open(Socket caller, Target target) {
+        connections.removeIf(ProxyConnection::hasEnded);
+        incomplete.retainAll(connections);
+        var connection = new ProxyConnection(caller, target, this::forwards);
+        var port = routes.get(target);
+        if (port == null) {
+            connection.reset();
+        } else {
+            connections.add(connection);
+            connection.start(port);
+        }
+    }
+
+    /// Forwards a member's proxies to the ports that it listens on.
+    synchronized void attach(String member, int clientPort, int peerPort) {
+        routes.put(new Target(member, Port.CLIENT), clientPort);
+        routes.put(new Target(member, Port.PEER), peerPort);
+    }
+
+    /// Resets the connections to and from a member, and passes no more of its traffic.
+    synchronized void detach(String member) {
+        routes.keySet().removeIf(target -> target.member().equals(member));
+        reset(connection -> connection.target().member().equals(member) || member.equals(sender(connection)));
+    }
+
+    /// Records the ID with which a member signs its peer requests.
+    synchronized void identify(String member, long id) {
+        names.put(id, member);
+    }
+
+    /// Moves members to a side of their own.
+    synchronized void partition(Collection<String> members) {
+        lastSide++;
+        members.forEach(member -> sides.put(member, lastSide));
+        resetRestored();
+    }
+
+    synchronized void disconnectClients(String member) {
+        withoutClients.add(member);
+    }
+
+    synchronized void heal() {
+        sides.clear();
+        withoutClients.clear();
+        resetRestored();
+    }
+
+    /// Members with the same side can reach each other.
+    synchronized int side(String member) {
+        return sides.getOrDefault(member, 0);
+    }
+
+    /// Decides about the bytes that a connection has just read.
+    private synchronized boolean forwards(ProxyConnection connection) {
+        var sender = sender(connection);
+        if (sender != null && !routes.containsKey(new Target(sender, Port.PEER))) {
+            connection.reset();
+            return false;
+        }
+        if (isCut(connection)) {
+            incomplete.add(connection);
+        }
+        return !incomplete.contains(connection);
+    }
+
+    private boolean isCut(ProxyConnection connection) {
+        var target = connection.target();
+        if (target.port() == Port.CLIENT) {
+            return withoutClients.contains(target.member());
+        }
+        var sender = sender(connection);
+        return sender != null && side(sender) != side(target.member());
+    }
+
+    /// Null for a client, and for a peer that has not sent its ID yet.
+    private @Nullable String sender(ProxyConnection connection) {
+        return names.get(connection.senderId());
+    }
+
+    private void resetRestored() {
+        reset(connection -> incomplete.contains(connection) && !isCut(connection));
+    }
+
+    private void reset(Predicate<ProxyConnection> which) {
+        connections.stream().filter(which).forEach(ProxyConnection::reset);
+    }
+
+    /// Closes all ports and connections, and waits for their threads.
+    @Override
+    public void close() throws IOException {
+        Map<ServerSocket, Thread> listening;
+        List<ProxyConnection> open;
+        synchronized (this) {
+            routes.clear();
+            listening = Map.copyOf(acceptors);
+            open = new ArrayList<>(connections);
+        }
+        for (var acceptor : listening.entrySet()) {
+            acceptor.getKey().close();
+            Threads.join(acceptor.getValue());
+        }
+        open.forEach(ProxyConnection::reset);
+        open.forEach(ProxyConnection::join);
+    }
+}

@@ -1,0 +1,120 @@
+package dev.cetera.junit;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// One connection through a proxy of the [Network], with a thread for each direction.
+///
+/// All peers of a member connect to the same proxy. The sender is therefore read from the header `X-Server-From`,
+/// before the bytes that complete the header are forwarded.
+///
+/// Thread-safe.
+final class ProxyConnection {
+    private static final Pattern SENDER = Pattern.compile("(?i)\r\nX-Server-From: *([0-9a-f]{1,16})\r");
+    private static final int BUFFER_BYTES = 16 << 10;
+
+    /// Enough for a header that is split between two reads.
+    private static final int OVERLAP = 64;
+
+    private final Socket caller;
+    private final Socket member = new Socket(Proxy.NO_PROXY);
+    private final Network.Target target;
+    private final Predicate<ProxyConnection> forwards;
+    private final Thread requests;
+    private volatile int port;
+    private volatile long senderId;
+
+    /// The end of the requests read so far. Confined to `requests`.
+    private String tail = "";
+
+    /// @param forwards decides after each read whether the bytes are forwarded or discarded
+    ProxyConnection(Socket caller, Network.Target target, Predicate<ProxyConnection> forwards) {
+        this.caller = caller;
+        this.target = target;
+        this.forwards = forwards;
+        this.requests = Threads.daemon("to-" + target.member(), this::run);
+    }
+
+    void start(int memberPort) {
+        port = memberPort;
+        requests.start();
+    }
+
+    private void run() {
+        try (caller;
+                member) {
+            member.connect(new InetSocketAddress(caller.getLocalAddress(), port));
+            member.setTcpNoDelay(true);
+            caller.setTcpNoDelay(true);
+            var responses = Threads.daemon("from-" + target.member(), () -> copy(member, caller, false));
+            responses.start();
+            copy(caller, member, target.port() == Network.Port.PEER);
+            Threads.join(responses);
+        } catch (IOException notListening) {
+            // Both sockets are closed, which is how the caller learns of it.
+        }
+    }
+
+    private void copy(Socket from, Socket to, boolean findsSender) {
+        var buffer = new byte[BUFFER_BYTES];
+        try {
+            var in = from.getInputStream();
+            for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+                if (findsSender && senderId == 0) {
+                    findSender(buffer, length);
+                }
+                if (forwards.test(this)) {
+                    to.getOutputStream().write(buffer, 0, length);
+                }
+            }
+            to.shutdownOutput();
+        } catch (IOException broken) {
+            reset();
+        }
+    }
+
+    /// A member that is starting does not know its ID yet, so a later request of the connection may be the first with
+    /// the header.
+    private void findSender(byte[] bytes, int length) {
+        var text = tail + new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
+        var header = SENDER.matcher(text);
+        if (header.find()) {
+            senderId = Long.parseUnsignedLong(header.group(1), 16);
+        }
+        tail = text.substring(Math.max(0, text.length() - OVERLAP));
+    }
+
+    Network.Target target() {
+        return target;
+    }
+
+    /// The ID of the member that opened the connection; 0 while it is unknown.
+    long senderId() {
+        return senderId;
+    }
+
+    boolean hasEnded() {
+        return !requests.isAlive();
+    }
+
+    /// Aborts both sockets. Does not block.
+    void reset() {
+        for (var socket : List.of(caller, member)) {
+            try (socket) {
+                socket.setSoLinger(true, 0);
+            } catch (IOException alreadyClosed) {
+                // Another thread was first.
+            }
+        }
+    }
+
+    void join() {
+        Threads.join(requests);
+    }
+}

@@ -1,0 +1,39 @@
+package dev.cetera.spring;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.client.Client;
+import dev.cetera.client.EtcdException;
+import java.time.Duration;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+
+/// Reports `UP` if a linearizable read succeeds, which takes a reachable member and a quorum. As for `etcdctl endpoint
+/// health`, a user without permission for the key is healthy too.
+///
+/// Thread-safe.
+final class CeteraHealthIndicator implements HealthIndicator {
+    private final Client client;
+    private final Duration timeout;
+
+    CeteraHealthIndicator(Client client, Duration timeout) {
+        this.client = client;
+        this.timeout = timeout;
+    }
+
+    @Override
+    public Health health() {
+        var health = Health.up();
+        try {
+            health.withDetail(
+                    "revision",
+                    client.kv().within(timeout).get("health").header().revision());
+        } catch (EtcdException e) {
+            if (!e.text().equals(Refusal.PERMISSION_DENIED.text())) {
+                health.down(e);
+            }
+        }
+        return health.withDetail("endpoints", client.endpoints())
+                .withDetail("connected", client.connectedEndpoints())
+                .build();
+    }
+}
