@@ -136,7 +136,7 @@ discovery-config:
       username: ""
       password: ""
 
-# ---- v2 proxy (not implemented; keep the defaults) ----
+# ---- v2 proxy (docs/proxies.md); times are in milliseconds ----
 
 proxy: "off"
 proxy-failure-wait: 5000

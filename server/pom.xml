@@ -21,10 +21,12 @@
       <artifactId>cetera-state</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- For the gRPC proxy, SRV lookups and v3 discovery. An embedded member runs without it and its copy of Netty. -->
     <dependency>
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-client</artifactId>
       <version>${project.version}</version>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

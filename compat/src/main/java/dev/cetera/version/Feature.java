@@ -188,6 +188,9 @@ public enum Feature {
     /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
     TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),
 
+    /// By default, a member that finds the cluster of its discovery URL full becomes a v2 proxy.
+    V2_PROXY_FALLBACK(before("3.6.0")),
+
     /// HashKV responses name the revision that was hashed.
     HASH_REVISION(since("3.6.0")),
 

@@ -32,6 +32,7 @@ class ImportsTest {
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
             net http http.ops http.json http.v2 http2 listener
             peer.codec peer.client peer.api peer.rafthttp
+            proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             training embed
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz lab.load
             lab.micro lab.mutation lab.upgrade lab
@@ -51,6 +52,8 @@ class ImportsTest {
             "peer\\..*", "node\\.(?!spi).*|apply|wal|snap|bolt|disk",
             // These are clients of the member's own services.
             "http\\.json|rpc\\.concurrency|training", "node.*|rpc\\..*",
+            // Proxies have no member.
+            "proxy\\..*", "node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
             "loop|memory|tls|metrics", "(?!golang|version|config|logs).*");

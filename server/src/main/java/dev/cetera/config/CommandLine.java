@@ -17,6 +17,11 @@ public final class CommandLine {
         /// @param notes lines to log once logging is set up
         record Run(Config config, List<Note> notes) implements Outcome {}
 
+        /// Run the gateway or the gRPC proxy.
+        ///
+        /// @param listen the value of `--listen-addr`
+        record Proxy(ProxyCommand command, Url listen, Settings settings) implements Outcome {}
+
         /// Print `out` on standard output and `err` on standard error, and exit with code 0.
         record Print(String out, String err) implements Outcome {}
 
@@ -39,6 +44,10 @@ public final class CommandLine {
     private CommandLine() {}
 
     public static Outcome read(List<String> args, Map<String, String> environment) {
+        var proxy = ProxyCommand.of(args);
+        if (proxy != null) {
+            return proxy.read(args.subList(1, args.size()));
+        }
         var reader = new FlagReader();
         try {
             return new Outcome.Run(Config.of(reader.read(args, environment)), reader.notes());

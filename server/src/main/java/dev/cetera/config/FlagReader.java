@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class FlagReader {
     private static final int EXIT_FATAL = 1;
     private static final int EXIT_PANIC = 2;
-    /// etcd's subcommands.
-    private static final List<String> COMMANDS = List.of("gateway", "grpc-proxy");
     private static final String NEW = "new";
     static final String EXISTING = "existing";
     private static final String PERIODIC = "periodic";
@@ -89,12 +87,7 @@ final class FlagReader {
             throws Flags.BadFlag, Flags.HelpRequested, VersionRequested, ConflictException, FatalConfigException {
         flags.parse(args);
         if (!flags.rest().isEmpty()) {
-            var first = flags.rest().getFirst();
-            if (COMMANDS.contains(first)) {
-                throw new FatalConfigException(
-                        "the command " + GoStrconv.quote(first) + " is not supported by this version");
-            }
-            throw contradiction("'" + first + "' is not a valid flag");
+            throw contradiction("'" + flags.rest().getFirst() + "' is not a valid flag");
         }
         if (flags.bool("version")) {
             throw new VersionRequested(requestedRelease(environment));
@@ -298,7 +291,8 @@ final class FlagReader {
         }
         checkV3Discovery(discovery || srv || given);
         checkTiming(flags.number("heartbeat-interval"), flags.number("election-timeout"));
-        if (!fromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
+        boolean mayBeProxy = flags.isChanged("proxy") || (discovery && !flags.isChanged("discovery-fallback"));
+        if (!fromFile && !mayBeProxy && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")) {
             throw new ConflictException(
                     "--advertise-client-urls is required when --listen-client-urls is set explicitly",
                     "When listening on specific address(es), this etcd process must advertise accessible url(s) "

@@ -20,6 +20,7 @@ final class Flags {
     private final Map<String, String> values = new HashMap<>();
     private final Set<String> set = new HashSet<>();
     private final List<String> rest = new ArrayList<>();
+    private boolean repeatableLists;
 
     /// The arguments cannot be read; the message is the one for the user.
     static final class BadFlag extends Exception {
@@ -40,6 +41,12 @@ final class Flags {
             specs.put(spec.name(), spec);
             values.put(spec.name(), spec.fallback());
         }
+    }
+
+    /// Makes a repeated list flag accumulate, as in Go's `pflag` package.
+    Flags withRepeatableLists() {
+        repeatableLists = true;
+        return this;
     }
 
     void parse(List<String> args) throws BadFlag, HelpRequested {
@@ -98,7 +105,8 @@ final class Flags {
     void set(String name, String value) throws BadLiteral {
         var spec = spec(name);
         var _ = spec.parse(value);
-        values.put(name, spec.kind() == FlagSpec.Kind.GATES && isSet(name) ? text(name) + "," + value : value);
+        boolean appends = spec.kind() == FlagSpec.Kind.GATES || (repeatableLists && spec.kind() == FlagSpec.Kind.LIST);
+        values.put(name, appends && isSet(name) ? text(name) + "," + value : value);
         set.add(name);
     }
 

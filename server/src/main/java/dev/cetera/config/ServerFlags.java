@@ -42,12 +42,18 @@ final class ServerFlags {
 
                    cetera --config-file PATH
                    Read all settings from a YAML or JSON file; ignore other flags and variables.
+
+                   cetera gateway start [flags]
+                   Start a TCP proxy.
+
+                   cetera grpc-proxy start [flags]
+                   Start a gRPC proxy.
             """;
 
     /// The text below the title of a group.
     static final Map<String, String> REMARKS = Map.of(
             "proxy",
-            "The proxy is part of the v2 API, which this version does not support.\n",
+            "These flags run an HTTP proxy for the v2 API in place of a member.\n",
             "renamed",
             "These names were used up to etcd 3.6. Setting a flag under both of its names is an error.\n",
             "unsafe",
@@ -87,7 +93,7 @@ final class ServerFlags {
         return flag.name().endsWith("ca-file") && !flag.name().contains("trusted");
     }
 
-    private static void help(FlagSpec flag, StringBuilder out) {
+    static void help(FlagSpec flag, StringBuilder out) {
         out.append("\t--")
                 .append(flag.name())
                 .append(" '")
@@ -111,7 +117,7 @@ final class ServerFlags {
         groups.put("network", NetworkFlags.network());
         groups.put("storage", StorageFlags.storage());
         groups.put("discovery", DiscoveryFlags.discovery());
-        groups.put("proxy", UnservedFlags.proxy());
+        groups.put("proxy", V2ProxyFlags.proxy());
         groups.put("security", SecurityFlags.security());
         groups.put("logging", MonitoringFlags.logging());
         groups.put("unsafe", StorageFlags.unsafe());
@@ -313,8 +319,8 @@ final class ServerFlags {
                 choice(
                         "discovery-fallback",
                         "proxy",
-                        SERVED,
-                        "Has no effect in this version. Action when discovery finds a full cluster",
+                        SETTING,
+                        "Action when the cluster of the discovery URL is full",
                         "proxy",
                         "exit"),
                 flag("discovery-proxy", STRING, "", SETTING, "HTTP proxy for requests to the discovery service."),

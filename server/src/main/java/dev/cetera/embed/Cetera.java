@@ -109,6 +109,9 @@ public final class Cetera implements AutoCloseable {
     ///     the member or exit
     /// @throws IOException if the member cannot start; the message is meant for the operator
     public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
+        if (!config.settings().text("proxy").equals("off")) {
+            throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
+        }
         var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end);
         if (isSingleMember(cetera.config)) {
             // Its clients have no other member to fail over to, and may connect as soon as this returns.

@@ -110,6 +110,16 @@ final class Listeners {
                 Discovery.peerServerName(config));
     }
 
+    /// For a v2 proxy's connections to client URLs: the client settings if there are any, otherwise those for peers.
+    ClientTls dialingClientUrls() throws IOException {
+        boolean configured = !clients.isEmpty()
+                || !clients.trust().isEmpty()
+                || !clients.authority().isEmpty();
+        var side =
+                configured ? TlsSettings.outgoing(config, "", clients) : TlsSettings.outgoing(config, "peer-", peers);
+        return ClientTls.open(side, policy, AllowedNames.ANY, "");
+    }
+
     // ---- for the other members ----
 
     List<MuxListener.Address> peers() throws IOException {

@@ -6,6 +6,7 @@ import dev.cetera.config.Config;
 import dev.cetera.config.Note;
 import dev.cetera.config.Note.Moment;
 import dev.cetera.config.Note.Weight;
+import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.logs.Log;
@@ -18,8 +19,6 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +35,9 @@ public final class Main {
     private static final Log LOG = Log.of("etcdmain");
     private static final Log SIGNAL_LOG = Log.of("pkg/osutil");
     private static final int EXIT_REMOVED = 0;
-    private static final int EXIT_FATAL = 1;
+    static final int EXIT_FATAL = 1;
     private static final int EXIT_UNREADABLE = 2;
-    private static final int EXIT_BY_SIGNAL = 128;
+    static final int EXIT_BY_SIGNAL = 128;
 
     private final NodeFactory factory;
     private final PrintStream out;
@@ -101,6 +100,7 @@ public final class Main {
                 logs.flush();
                 yield code;
             }
+            case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, manager.errorsReader()), manager);
             case Outcome.Run(var config, var notes) -> serve(config, notes, manager);
         };
     }
@@ -129,11 +129,17 @@ public final class Main {
         greet(release);
         notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
         try {
-            recognize(Path.of(config.dataDir()));
+            if (V2ProxyStep.isProxy(config)) {
+                return serveProxy(config, manager);
+            }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = DiscoveryStep.run(config);
             return serve(discovered, setup.following(factory, logs), logs, manager);
         } catch (IOException failed) {
+            if (failed instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
+                LOG.notice("discovery cluster full, falling back to proxy");
+                return serveProxy(config, manager);
+            }
             LOG.critical(reason(failed));
             return EXIT_FATAL;
         } catch (InterruptedException hurried) {
@@ -180,7 +186,11 @@ public final class Main {
         return code; // a member that cannot go on is not closed in good order: nothing more may be written
     }
 
-    private static String reason(Throwable failed) {
+    private static int serveProxy(Config config, SystemdNotifier manager) {
+        return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, manager);
+    }
+
+    static String reason(Throwable failed) {
         return failed instanceof IOException told && told.getMessage() != null ? IoErrors.of(told) : failed.toString();
     }
 
@@ -195,21 +205,6 @@ public final class Main {
         // A member that needs more ends with a line of the JVM's that doesn't say what helps.
         LOG.info("heap of at most " + (Runtime.getRuntime().maxMemory() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
-    }
-
-    /// Looks at what the data directory was used for before.
-    private static void recognize(Path dataDir) throws IOException {
-        boolean member = Files.isDirectory(dataDir.resolve("member"));
-        boolean proxy = Files.isDirectory(dataDir.resolve("proxy"));
-        if (member && proxy) {
-            throw new IOException("invalid datadir. Both member and proxy directories exist.");
-        }
-        if (proxy) {
-            throw new IOException(dataDir + " belongs to a proxy, which this version does not run");
-        }
-        if (member) {
-            LOG.notice("the server is already initialized as member before, starting as etcd member...");
-        }
     }
 
     private static void log(Note note) {

@@ -7,6 +7,7 @@ import dev.cetera.http.Response;
 import dev.cetera.http.ops.VersionEndpoint;
 import dev.cetera.http2.DirectServices;
 import dev.cetera.http2.ListenerContext;
+import dev.cetera.metrics.Counter;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionGate;
@@ -163,6 +164,23 @@ public final class MuxListener implements AutoCloseable {
             Supplier<List<ChannelHandler>> front,
             ConnectionTimeouts times)
             throws BindFailure {
+        var traffic = new Traffic(metrics.server.clientReceivedBytes, metrics.server.clientSentBytes);
+        return forClients(eventLoops, addresses, maxMessageBytes, keepAlive, traffic, front, times);
+    }
+
+    /// The counters of the bytes in gRPC messages.
+    public record Traffic(Counter received, Counter sent) {}
+
+    /// The same for a program that has no member's metrics.
+    public static MuxListener forClients(
+            EventLoops eventLoops,
+            List<Address> addresses,
+            int maxMessageBytes,
+            KeepAlive keepAlive,
+            Traffic traffic,
+            Supplier<List<ChannelHandler>> front,
+            ConnectionTimeouts times)
+            throws BindFailure {
         var opened = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
         var gate = new ConnectionGate(opened);
@@ -177,11 +195,10 @@ public final class MuxListener implements AutoCloseable {
                 Connections.newGroup(),
                 eventLoops.limit(),
                 eventLoops.handshakes(),
-                new DirectServices(
-                        services, metrics.server.clientReceivedBytes::add, metrics.server.clientSentBytes::add),
+                new DirectServices(services, traffic.received()::add, traffic.sent()::add),
                 eventLoops.unsent(),
                 eventLoops.clientMemory());
-        var bytes = new Bytes(metrics);
+        var bytes = new Bytes(traffic);
         var sockets = bind(
                 addresses,
                 ListenSocket::reserve,
@@ -379,16 +396,16 @@ public final class MuxListener implements AutoCloseable {
     private static final class Bytes extends ServerStreamTracer.Factory {
         private final ServerStreamTracer tracer;
 
-        Bytes(Metrics metrics) {
+        Bytes(Traffic traffic) {
             tracer = new ServerStreamTracer() {
                 @Override
                 public void inboundUncompressedSize(long bytes) {
-                    metrics.server.clientReceivedBytes.add(bytes);
+                    traffic.received().add(bytes);
                 }
 
                 @Override
                 public void outboundUncompressedSize(long bytes) {
-                    metrics.server.clientSentBytes.add(bytes);
+                    traffic.sent().add(bytes);
                 }
             };
         }

@@ -171,6 +171,11 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         return new ConnectionLimit(most + FOR_MEMBERS, count);
     }
 
+    /// For a process that opens one outgoing connection for each that it accepts.
+    ConnectionLimit halved() {
+        return new ConnectionLimit(Math.max(1, most / 2));
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object accepted) {
         enter((Channel) accepted);

@@ -111,6 +111,11 @@ public final class EventLoops implements AutoCloseable {
         return best(ConnectionLimit.ofProcess());
     }
 
+    /// The same for a proxy that opens one outgoing connection for each that it accepts.
+    public static EventLoops forProxy() {
+        return best(ConnectionLimit.ofProcess().halved());
+    }
+
     /// As above, for other connections than the process may have.
     static EventLoops best(ConnectionLimit limit) {
         int threads = Runtime.getRuntime().availableProcessors();

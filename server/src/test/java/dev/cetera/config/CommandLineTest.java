@@ -145,19 +145,6 @@ final class CommandLineTest {
                                         + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\""));
     }
 
-    /// CVE-2020-15114 and CVE-2020-15136: the program `etcd gateway` could be made to call itself until no
-    /// file was left, and did not check the certificates of those it calls.
-    @Test
-    void cve2020_15114AndCve2020_15136ThereIsNoGatewayBetweenClientsAndMembers() {
-        for (var command : new String[] {"gateway", "grpc-proxy"}) {
-            assertThat(read(command, "start", "--endpoints=127.0.0.1:23790", "--listen-addr=127.0.0.1:23790"))
-                    .isInstanceOfSatisfying(
-                            Outcome.Fatal.class,
-                            fatal -> assertThat(fatal.message())
-                                    .isEqualTo("the command \"" + command + "\" is not supported by this version"));
-        }
-    }
-
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -167,11 +154,8 @@ final class CommandLineTest {
                 "--auto-compaction-retention=-1 | error parsing CompactionRetention: time: missing unit in duration \"-1\"",
                 "--auto-compaction-retention=5x | error parsing CompactionRetention: time: unknown unit \"x\" in "
                         + "duration \"5x\"",
-                "--proxy=on | --proxy=on is not supported by this version, leave it at its default \"off\"",
                 "--experimental-corrupt-check-time=-1s | --experimental-corrupt-check-time=-1s is negative, expected "
                         + "0s (never) or more",
-                "gateway | the command \"gateway\" is not supported by this version",
-                "grpc-proxy | the command \"grpc-proxy\" is not supported by this version",
                 "--auto-compaction-retention=-5m | --auto-compaction-retention=-5m is negative, expected 0 (keep all) or "
                         + "more",
                 "--listen-metrics-urls=foo | unexpected error setting up listen-metrics-urls: URL scheme must be http, "

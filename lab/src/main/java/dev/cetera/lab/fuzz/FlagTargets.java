@@ -127,6 +127,7 @@ final class FlagTargets {
     private static String shape(Outcome outcome) {
         return switch (outcome) {
             case Outcome.Run run -> "run, notes " + Math.min(3, run.notes().size());
+            case Outcome.Proxy proxy -> "proxy " + proxy.command();
             case Outcome.Print _ -> "print";
             case Outcome.Unreadable(var message, var _) -> "unreadable " + words(message);
             case Outcome.Contradiction(var message, var _, var _) -> "contradiction " + words(message);

@@ -4,6 +4,7 @@ import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Response;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.metrics.Metrics;
+import dev.cetera.metrics.Registry;
 import dev.cetera.node.Node;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -15,7 +16,7 @@ public final class OpsRoutes {
     /// The routes of `--listen-metrics-urls`.
     public static HttpRouter metrics(Node node, Metrics metrics) {
         return new HttpRouter(ProbeEndpoint.routes(node, metrics))
-                .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics)));
+                .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics.registry())));
     }
 
     /// The routes of the client port, which include those of [#metrics].
@@ -35,10 +36,9 @@ public final class OpsRoutes {
         return router.with(Map.of(PprofEndpoint.ROOT, new PprofEndpoint()));
     }
 
-    private static HttpRouter.Handler prometheus(Metrics metrics) {
-        return (_, reply) -> reply.accept(Response.of(
-                200,
-                "text/plain; version=0.0.4; charset=utf-8",
-                metrics.registry().text()));
+    /// Serves metrics in the text format of Prometheus.
+    public static HttpRouter.Handler prometheus(Registry registry) {
+        return (_, reply) ->
+                reply.accept(Response.of(200, "text/plain; version=0.0.4; charset=utf-8", registry.text()));
     }
 }

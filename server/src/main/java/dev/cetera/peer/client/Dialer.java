@@ -16,9 +16,11 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
@@ -55,6 +57,16 @@ public final class Dialer {
         this.timeoutNanos = timeoutNanos;
         this.addressResolver = addressResolver;
         this.lookups = lookups;
+    }
+
+    /// Creates a dialer that looks each name up on a virtual thread.
+    public static Dialer withSystemResolver(EventLoops eventLoops, ClientTls tls, Duration timeout) {
+        return new Dialer(
+                eventLoops,
+                tls,
+                timeout.toNanos(),
+                InetAddress::getAllByName,
+                lookup -> Thread.ofVirtual().name("resolve").start(lookup));
     }
 
     /// A handshake, where there is one, is part of it. The failure of the future is a [PeerException] with a

@@ -10,7 +10,7 @@ import java.util.List;
 
 /// Concatenates messages in gRPC's wire format. Large arrays are referenced rather than copied, so they must never be
 /// modified. Confined to the thread that fills it.
-final class MessageFramer extends OutputStream {
+public final class MessageFramer extends OutputStream {
     private static final int LEAST_BYTES = 512;
 
     /// Large arrays, and what came before each of them.
@@ -24,24 +24,28 @@ final class MessageFramer extends OutputStream {
     private int expected = LEAST_BYTES;
 
     void add(WatchMessage message) throws IOException {
-        int length = message.size();
+        begin(message.size());
+        message.writeTo(this);
+    }
+
+    /// Starts a message, whose `length` bytes must be written next.
+    public void begin(int length) {
         boolean isCopied = length < Events.SHARED_BYTES;
         makeRoom(DirectConnection.Frames.PREFIX_BYTES + (isCopied ? length : 0));
         bytes[filled++] = 0;
         for (int shift = 24; shift >= 0; shift -= 8) {
             bytes[filled++] = (byte) (length >>> shift);
         }
-        message.writeTo(this);
         messages++;
     }
 
     /// Of what has been added since the last [#take].
-    int size() {
+    public int size() {
         return beforeBytes + filled;
     }
 
     /// Gives away what there is, and begins anew.
-    DirectConnection.Frames take() {
+    public DirectConnection.Frames take() {
         var taken = new DirectConnection.Frames(before, bytes, filled, messages);
         expected = Math.max(LEAST_BYTES, filled);
         before = List.of();

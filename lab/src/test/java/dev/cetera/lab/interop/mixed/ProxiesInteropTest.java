@@ -1,0 +1,146 @@
+package dev.cetera.lab.interop.mixed;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.WatchOption;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Cetera's proxies, as processes, between etcd's own clients and Go members.
+@Tag("interop")
+class ProxiesInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private record Proxy(Process process, String endpoint) implements AutoCloseable {
+        @Override
+        public void close() {
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    private Proxy start(String command, String readyLine, String... flags) throws IOException {
+        var program = Program.underTest();
+        var log = evidence.directory().resolve(command + ".log");
+        var line = new ArrayList<>(program.command());
+        String address;
+        try (var port = Ports.hold()) {
+            address = "127.0.0.1:" + port.getLocalPort();
+        }
+        line.addAll(List.of(command, "start", "--listen-addr=" + address));
+        line.addAll(List.of(flags));
+        var builder = new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log.toFile());
+        builder.environment().putAll(program.environment());
+        var proxy = evidence.closing(new Proxy(builder.start(), "http://" + address));
+        await(readyLine, Cluster.PATIENCE, () -> Files.readString(log).contains(readyLine));
+        return proxy;
+    }
+
+    private Proxy grpcProxy(Member member, String flag) throws IOException {
+        return start(
+                "grpc-proxy",
+                "listening for grpc-proxy client requests",
+                "--endpoints=" + member.endpoint(),
+                "--advertise-client-url=",
+                flag);
+    }
+
+    private Member member(String name) throws IOException {
+        return evidence.closing(Member.in(evidence.directory(), name));
+    }
+
+    @Test
+    void theNewestGoClientPassesItsChecksThroughTheGatewayAndTheGrpcProxy() throws Exception {
+        var member = member("go").start(Program.etcd("3.7"));
+        var proxy = grpcProxy(member, "--namespace=ns/");
+        var gateway =
+                start("gateway", "tcpproxy: ready to proxy client requests to", "--endpoints=" + proxy.endpoint());
+        var client = ReferencePrograms.path("go-client", "go-client").toString();
+
+        assertThat(Tools.run(List.of(client, gateway.endpoint()))).endsWith("ok maintenance\n");
+        assertThat(Tools.etcdctl(member, "get", "--prefix", "--keys-only", "")
+                        .lines()
+                        .filter(key -> !key.isEmpty()))
+                .isNotEmpty()
+                .allMatch(key -> key.startsWith("ns/"));
+
+        for (var each : List.of(gateway, proxy)) {
+            each.process().destroy();
+            assertThat(each.process().waitFor()).isEqualTo(143);
+        }
+    }
+
+    @Test
+    void aSharedWatchSurvivesTheRestartOfAnOldMember() throws Exception {
+        var member = member("go").start(Program.etcd("3.3"));
+        var proxy = grpcProxy(member, "--endpoints-auto-sync-interval=100ms");
+        try (var client = Client.connect(proxy.endpoint());
+                var first = client.watch().begin(KeyRange.prefix("k"), WatchOption.DEFAULTS);
+                var second = client.watch().begin(KeyRange.prefix("k"), WatchOption.DEFAULTS)) {
+            await(
+                    "one watcher",
+                    Cluster.PATIENCE,
+                    () -> member.get("/metrics").body().contains("mvcc_watcher_total 1\n"));
+            for (var value : List.of("before", "after")) {
+                Tools.etcdctl(member, "put", "k", value);
+                for (var watch : List.of(first, second)) {
+                    assertThat(watch.poll(Cluster.PATIENCE).orElseThrow().events())
+                            .extracting(event -> event.kv().value().string())
+                            .containsExactly(value);
+                }
+                if (value.equals("before")) {
+                    member.kill();
+                    member.start(member.program());
+                }
+            }
+        }
+    }
+
+    private static String etcdctlV2(Member at, String... arguments) throws Exception {
+        var etcdctl = ReferencePrograms.path("etcd-3.3", "etcdctl").toString();
+        var line =
+                new ArrayList<>(List.of("env", "ETCDCTL_API=2", etcdctl, "--no-sync", "--endpoints=" + at.endpoint()));
+        line.addAll(List.of(arguments));
+        return Tools.run(line).strip();
+    }
+
+    @Test
+    void aLateMemberBecomesAV2ProxyWhoseDirectoryEtcdTakesOverAndHandsBack() throws Exception {
+        var service = member("service").start(Program.etcd("3.3"));
+        etcdctlV2(service, "set", "/token/_config/size", "1");
+        var discovery = "--discovery=" + service.endpoint() + "/v2/keys/token";
+        var founder = member("founder");
+        var late = member("late");
+        founder.omitInitialCluster();
+        late.omitInitialCluster();
+        founder.start(Program.etcd("3.3"), discovery);
+
+        late.start(Program.underTest(), discovery);
+        assertThat(late.logFrom(0))
+                .contains("discovery cluster full, falling back to proxy", "httpproxy: endpoints found");
+        etcdctlV2(late, "set", "/k", "v");
+        assertThat(etcdctlV2(founder, "get", "/k")).isEqualTo("v");
+        assertThat(etcdctlV2(late, "watch", "--after-index=1", "/k")).isEqualTo("v");
+
+        service.kill();
+        for (var program : List.of(Program.etcd("3.3"), Program.underTest())) {
+            late.terminate();
+            late.start(program, discovery);
+            assertThat(etcdctlV2(late, "get", "/k")).isEqualTo("v");
+        }
+    }
+}

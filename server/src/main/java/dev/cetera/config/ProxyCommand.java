@@ -1,0 +1,139 @@
+package dev.cetera.config;
+
+import dev.cetera.config.CommandLine.Outcome;
+import dev.cetera.config.FlagValues.BadLiteral;
+import dev.cetera.golang.GoStrconv;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The subcommands that run a proxy. As in etcd, they read neither variables nor a file, their flags may stand on both
+/// sides of `start`, and a repeated list flag accumulates. Immutable.
+public enum ProxyCommand {
+    GATEWAY("gateway", "Forward TCP connections to the members of a cluster."),
+    GRPC_PROXY("grpc-proxy", "Serve the gRPC API of a cluster, with shared watches and a range cache.");
+
+    private static final int MAX_PORT = 65_535;
+
+    private final String word;
+    private final String purpose;
+
+    ProxyCommand(String word, String purpose) {
+        this.word = word;
+        this.purpose = purpose;
+    }
+
+    /// Returns the command that the first argument names, or null.
+    static @Nullable ProxyCommand of(List<String> args) {
+        for (var command : values()) {
+            if (!args.isEmpty() && args.getFirst().equals(command.word)) {
+                return command;
+            }
+        }
+        return null;
+    }
+
+    List<FlagSpec> flags() {
+        return this == GATEWAY ? ProxyFlags.gateway() : ProxyFlags.grpcProxy();
+    }
+
+    /// @param args the arguments after the command's name
+    Outcome read(List<String> args) {
+        var flags = new Flags(flags()).withRepeatableLists();
+        try {
+            flags.parse(args);
+            if (flags.rest().isEmpty()) {
+                return help();
+            }
+            var words = List.copyOf(flags.rest());
+            flags.rest().clear();
+            if (!words.getFirst().equals("start")) {
+                throw unexpected(words.getFirst());
+            }
+            flags.parse(words.subList(1, words.size()));
+            if (!flags.rest().isEmpty()) {
+                throw unexpected(flags.rest().getFirst());
+            }
+            check(flags);
+            return new Outcome.Proxy(this, listenAddress(flags.text("listen-addr")), Settings.of(flags));
+        } catch (Flags.HelpRequested _) {
+            return help();
+        } catch (Flags.BadFlag bad) {
+            var message = bad.getMessage() + ". See 'cetera " + word + " --help'.";
+            return new Outcome.Fatal("etcdmain", message, 1, List.of());
+        }
+    }
+
+    private Flags.BadFlag unexpected(String argument) {
+        return new Flags.BadFlag("unknown command " + GoStrconv.quote(argument) + " for \"cetera " + word + "\"");
+    }
+
+    private Outcome help() {
+        var out = new StringBuilder("usage: cetera " + word + " start [flags]\n       " + purpose + "\n\n");
+        flags().forEach(flag -> ServerFlags.help(flag, out));
+        return new Outcome.Print(out.toString(), "");
+    }
+
+    private void check(Flags flags) throws Flags.BadFlag {
+        for (var spec : flags.known()) {
+            var given = "--" + spec.name() + "=" + flags.text(spec.name());
+            if (!spec.isSupported() && flags.isChanged(spec.name())) {
+                throw new Flags.BadFlag(given + " is not supported by this version");
+            }
+            if (spec.kind() == FlagSpec.Kind.DURATION && flags.durationNanos(spec.name()) < 0) {
+                throw new Flags.BadFlag(given + " is negative, expected 0s or more");
+            }
+        }
+        if (this == GRPC_PROXY) {
+            checkRegistration(flags);
+            checkTls(flags);
+            for (var name : List.of("max-send-bytes", "max-recv-bytes")) {
+                if (flags.number(name) < 0 || flags.number(name) > Integer.MAX_VALUE) {
+                    throw new Flags.BadFlag("--" + name + "=" + flags.text(name) + " is out of range, expected 0 to "
+                            + Integer.MAX_VALUE);
+                }
+            }
+        }
+    }
+
+    private static void checkRegistration(Flags flags) throws Flags.BadFlag {
+        boolean registers = flags.isChanged("resolver-prefix");
+        long ttl = flags.number("resolver-ttl");
+        if (registers && ttl < 1) {
+            throw new Flags.BadFlag("invalid resolver-ttl " + ttl);
+        }
+        if (!registers && ttl > 0) {
+            throw new Flags.BadFlag("invalid resolver-prefix \"\"");
+        }
+        if (registers && flags.text("advertise-client-url").isEmpty()) {
+            throw new Flags.BadFlag("invalid advertise-client-url \"\"");
+        }
+    }
+
+    /// A flag that restricts clients must never be ignored for lack of another.
+    private static void checkTls(Flags flags) throws Flags.BadFlag {
+        for (var pair : List.of(List.of("cert", "key"), List.of("cert-file", "key-file"))) {
+            if (flags.isChanged(pair.getFirst()) != flags.isChanged(pair.getLast())) {
+                throw new Flags.BadFlag("--" + pair.getFirst() + " and --" + pair.getLast() + " must be set together");
+            }
+        }
+        if (flags.isChanged("trusted-ca-file") && !flags.isChanged("cert-file")) {
+            throw new Flags.BadFlag("--trusted-ca-file requires --cert-file and --key-file");
+        }
+        if (flags.isChanged("client-crl-file") && !flags.isChanged("trusted-ca-file")) {
+            throw new Flags.BadFlag("--client-crl-file requires --trusted-ca-file");
+        }
+    }
+
+    private static Url listenAddress(String text) throws Flags.BadFlag {
+        var bad = new Flags.BadFlag("invalid --listen-addr " + GoStrconv.quote(text) + ", expected host:port");
+        try {
+            var url = Url.parse("http://" + text);
+            if (!url.port().matches("[0-9]{1,5}") || Integer.parseInt(url.port()) > MAX_PORT) {
+                throw bad;
+            }
+            return url;
+        } catch (BadLiteral _) {
+            throw bad;
+        }
+    }
+}

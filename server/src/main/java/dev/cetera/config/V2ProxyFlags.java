@@ -1,0 +1,48 @@
+package dev.cetera.config;
+
+import static dev.cetera.config.FlagSpec.Kind.UINT;
+import static dev.cetera.config.FlagSpec.Support.SETTING;
+import static dev.cetera.config.FlagSpec.choice;
+import static dev.cetera.config.FlagSpec.flag;
+
+import java.util.List;
+
+/// The rows of [ServerFlags] for the v2 proxy. Stateless.
+final class V2ProxyFlags {
+    private V2ProxyFlags() {}
+
+    static List<FlagSpec> proxy() {
+        return List.of(
+                choice("proxy", "off", SETTING, "Mode of the v2 proxy", "off", "readonly", "on"),
+                flag(
+                        "proxy-failure-wait",
+                        UINT,
+                        "5000",
+                        SETTING,
+                        "Time before a failed endpoint is retried, in milliseconds."),
+                flag(
+                        "proxy-refresh-interval",
+                        UINT,
+                        "30000",
+                        SETTING,
+                        "Interval between endpoint refreshes, in milliseconds."),
+                flag(
+                        "proxy-dial-timeout",
+                        UINT,
+                        "1000",
+                        SETTING,
+                        "Timeout for connecting to a member, in milliseconds; 0 for none."),
+                flag(
+                        "proxy-write-timeout",
+                        UINT,
+                        "5000",
+                        SETTING,
+                        "Timeout for sending a request, in milliseconds; 0 for none."),
+                flag(
+                        "proxy-read-timeout",
+                        UINT,
+                        "0",
+                        SETTING,
+                        "Longest silence of a member, also during a watch, in milliseconds; 0 for none."));
+    }
+}

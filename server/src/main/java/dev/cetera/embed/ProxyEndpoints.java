@@ -1,0 +1,125 @@
+package dev.cetera.embed;
+
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.client.transport.SrvRecord;
+import dev.cetera.config.Config;
+import dev.cetera.config.Settings;
+import dev.cetera.logs.Log;
+import dev.cetera.net.EventLoops;
+import dev.cetera.peer.client.Dialer;
+import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.tls.AllowedNames;
+import dev.cetera.tls.ClientTls;
+import dev.cetera.tls.TlsPolicy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Determines the endpoints of the gateway and the gRPC proxy, once at the start. Stateless.
+final class ProxyEndpoints {
+    private static final Log LOG = Log.of("etcdmain");
+    private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
+
+    /// An endpoint with the priority and weight of its SRV record, or zeros.
+    record Endpoint(EndpointAddress address, int priority, int weight) {}
+
+    private ProxyEndpoints() {}
+
+    /// Returns the usable targets of `--discovery-srv`, or else `--endpoints`.
+    ///
+    /// @param identity the trusted CA, and the certificate to present when targets are verified
+    /// @throws IOException if there is no endpoint, or one is the proxy itself
+    /// @throws IllegalArgumentException if an endpoint is malformed
+    static List<Endpoint> of(Settings flags, Config.Tls identity, InetSocketAddress listen, EventLoops eventLoops)
+            throws IOException {
+        List<Endpoint> endpoints = List.of();
+        if (!flags.text("discovery-srv").isEmpty()) {
+            try {
+                endpoints = discover(flags, identity, eventLoops);
+            } catch (IOException failed) {
+                if (!flags.isSet("endpoints")) {
+                    throw failed;
+                }
+                LOG.warning(failed.getMessage() + "; using --endpoints");
+            }
+        }
+        if (endpoints.isEmpty()) {
+            endpoints = EndpointAddress.split(List.of(String.join(",", flags.list("endpoints")) + ",")).stream()
+                    .map(text -> new Endpoint(EndpointAddress.parse(text), 0, 0))
+                    .toList();
+        }
+        if (endpoints.isEmpty()) {
+            throw new IOException("no endpoints found");
+        }
+        for (var endpoint : endpoints) {
+            if (isOwnAddress(endpoint.address(), listen)) {
+                throw new IOException("endpoint " + endpoint.address().text() + " is the proxy's own listen address");
+            }
+        }
+        return endpoints;
+    }
+
+    private static List<Endpoint> discover(Settings flags, Config.Tls identity, EventLoops eventLoops)
+            throws IOException {
+        var domain = flags.text("discovery-srv");
+        var records = SrvRecord.clients(domain, flags.text("discovery-srv-name"));
+        LOG.info(
+                "discovered the cluster " + records.stream().map(SrvRecord::url).toList() + " from " + domain);
+        if (!flags.bool("insecure-discovery") && !identity.trust().isEmpty()) {
+            var tls = ClientTls.open(identity, TlsPolicy.DEFAULT, AllowedNames.ANY, domain);
+            records = verified(records, Dialer.withSystemResolver(eventLoops, tls, DIAL_TIMEOUT), eventLoops);
+            if (records.isEmpty()) {
+                throw new IOException("no SRV target of " + domain + " presents a trusted certificate for that domain");
+            }
+        }
+        return records.stream()
+                .map(each -> new Endpoint(EndpointAddress.parse(each.url()), each.priority(), each.weight()))
+                .toList();
+    }
+
+    /// DNS is not authenticated, so a target must prove by its certificate that it belongs to the domain.
+    private static List<SrvRecord> verified(List<SrvRecord> records, Dialer dialer, EventLoops eventLoops) {
+        var accepted = new ArrayList<SrvRecord>();
+        for (var each : records) {
+            if (!each.scheme().equals("https")) {
+                LOG.warning("ignoring discovered endpoint " + each.url() + " because it is insecure");
+                continue;
+            }
+            var dial = dialer.dial(eventLoops.members().next(), new PeerUrl("https", each.host(), each.port()), _ -> {})
+                    .awaitUninterruptibly();
+            if (dial.isSuccess()) {
+                var _ = dial.getNow().close();
+                accepted.add(each);
+            } else {
+                LOG.warning("ignoring discovered endpoint " + each.url() + ": "
+                        + dial.cause().getMessage());
+            }
+        }
+        return accepted;
+    }
+
+    /// A proxy that forwards to itself would loop until it runs out of descriptors or memory (CVE-2020-15114).
+    private static boolean isOwnAddress(EndpointAddress endpoint, InetSocketAddress listen) throws IOException {
+        if (endpoint.port() != listen.getPort()) {
+            return false;
+        }
+        try {
+            for (var address : InetAddress.getAllByName(endpoint.host())) {
+                boolean local = address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+                if (address.equals(listen.getAddress())
+                        || address.isAnyLocalAddress()
+                        || (local && listen.getAddress().isAnyLocalAddress())) {
+                    return true;
+                }
+            }
+        } catch (UnknownHostException unresolved) {
+            LOG.warning("failed to resolve endpoint host: " + endpoint.host());
+        }
+        return false;
+    }
+}

@@ -1,0 +1,115 @@
+package dev.cetera.embed;
+
+import dev.cetera.config.CommandLine.Outcome;
+import dev.cetera.config.Config;
+import dev.cetera.config.ProxyCommand;
+import dev.cetera.logs.Log;
+import dev.cetera.logs.LogLevel;
+import dev.cetera.logs.Logs;
+import dev.cetera.net.EventLoops;
+import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.proxy.grpc.GrpcProxy;
+import dev.cetera.proxy.tcp.TcpProxy;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// Runs a proxy until a signal or a fatal error. Confined to the main thread.
+final class ProxyProgram {
+    private static final Log LOG = Log.of("etcdmain");
+
+    /// Starts a proxy.
+    @FunctionalInterface
+    interface Starter {
+        /// Returns what stops the proxy.
+        ///
+        /// @param fatal told if the proxy cannot continue
+        Runnable start(EventLoops eventLoops, Consumer<Throwable> fatal) throws IOException;
+    }
+
+    private ProxyProgram() {}
+
+    /// Runs the gateway or the gRPC proxy, and returns the exit code.
+    static int run(Outcome.Proxy command, Logs logs, SystemdNotifier manager) {
+        boolean grpc = command.command() == ProxyCommand.GRPC_PROXY;
+        logs.level(grpc && command.settings().bool("debug") ? LogLevel.DEBUG : LogLevel.INFO);
+        try {
+            return run(
+                    (eventLoops, fatal) ->
+                            grpc ? grpcProxy(command, eventLoops, fatal)::close : gateway(command, eventLoops)::close,
+                    manager);
+        } finally {
+            logs.flush();
+        }
+    }
+
+    /// Returns the exit code; 128 and a signal's number when one ended the proxy.
+    static int run(Starter starter, SystemdNotifier manager) {
+        var end = new CompletableFuture<Integer>();
+        try (var eventLoops = EventLoops.forProxy()) {
+            var stop = starter.start(eventLoops, why -> {
+                LOG.critical(Main.reason(why));
+                end.complete(Main.EXIT_FATAL);
+            });
+            Signals.handle(signal -> {
+                if (!end.complete(Main.EXIT_BY_SIGNAL + signal)) {
+                    Signals.die(signal);
+                }
+            });
+            manager.ready();
+            int code = end.join();
+            manager.stopping();
+            stop.run();
+            return code > Main.EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
+        } catch (IOException failed) {
+            LOG.critical(Main.reason(failed));
+        } catch (IllegalArgumentException invalid) {
+            LOG.critical(String.valueOf(invalid.getMessage()));
+        }
+        return Main.EXIT_FATAL;
+    }
+
+    static TcpProxy gateway(Outcome.Proxy command, EventLoops eventLoops) throws IOException {
+        var flags = command.settings();
+        var listen = listenAddress(command);
+        var identity = new Config.Tls("", "", "", flags.text("trusted-ca-file"), "", false, false);
+        if (flags.isSet("trusted-ca-file") && flags.text("discovery-srv").isEmpty()) {
+            LOG.warning(
+                    "--trusted-ca-file verifies only the targets of --discovery-srv; clients must verify the members");
+        }
+        var endpoints = new ArrayList<TcpProxy.Endpoint>();
+        for (var endpoint : ProxyEndpoints.of(flags, identity, listen, eventLoops)) {
+            var address = endpoint.address();
+            if (address.isSocketFile()) {
+                throw new IOException("endpoint " + address.text() + " is not a TCP address");
+            }
+            var url = new PeerUrl("http", address.host(), address.port());
+            endpoints.add(new TcpProxy.Endpoint(url, endpoint.priority(), endpoint.weight()));
+        }
+        return new TcpProxy(eventLoops, listen, endpoints, flags.duration("retry-delay"));
+    }
+
+    static GrpcProxy grpcProxy(Outcome.Proxy command, EventLoops eventLoops, Consumer<Throwable> fatal)
+            throws IOException {
+        var flags = command.settings();
+        var listen = listenAddress(command);
+        var identity =
+                new Config.Tls(flags.text("cert"), flags.text("key"), "", flags.text("cacert"), "", false, false);
+        var endpoints = ProxyEndpoints.of(flags, identity, listen, eventLoops).stream()
+                .map(endpoint -> endpoint.address().text())
+                .toList();
+        return new GrpcProxy(eventLoops, listen, endpoints, flags, fatal);
+    }
+
+    private static InetSocketAddress listenAddress(Outcome.Proxy command) throws IOException {
+        var url = command.listen();
+        int port = Integer.parseInt(url.port());
+        var address = url.host().isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(url.host(), port);
+        if (address.isUnresolved()) {
+            throw new IOException("listen tcp " + url.address() + ": lookup " + url.host() + ": no such host");
+        }
+        return address;
+    }
+}

@@ -1,0 +1,85 @@
+package dev.cetera.embed;
+
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.config.Config;
+import dev.cetera.discovery.Discovery;
+import dev.cetera.logs.Log;
+import dev.cetera.net.EventLoops;
+import dev.cetera.proxy.v2.ClusterFile;
+import dev.cetera.proxy.v2.HttpProxy;
+import dev.cetera.version.Feature;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Decides whether the program runs a v2 proxy in place of a member, and starts it. Stateless.
+final class V2ProxyStep {
+    private static final Log LOG = Log.of("etcdmain");
+
+    private V2ProxyStep() {}
+
+    /// A data directory that has been used decides; `--proxy` matters only for a new one.
+    static boolean isProxy(Config config) throws IOException {
+        boolean member = Files.isDirectory(Path.of(config.dataDir(), "member"));
+        boolean proxy = Files.isDirectory(Path.of(config.dataDir(), "proxy"));
+        if (member && proxy) {
+            throw new IOException("invalid datadir. Both member and proxy directories exist.");
+        }
+        if (member || proxy) {
+            var role = member ? "member" : "proxy";
+            LOG.notice("the server is already initialized as " + role + " before, starting as etcd " + role + "...");
+            return proxy;
+        }
+        return !config.settings().text("proxy").equals("off");
+    }
+
+    /// Whether a member that finds the cluster of its discovery URL full becomes a proxy. Releases without a v2 proxy
+    /// exit, unless the flag is given.
+    static boolean isFallback(Config config) {
+        var settings = config.settings();
+        return !settings.text("discovery").isEmpty()
+                && settings.text("discovery-fallback").equals("proxy")
+                && (settings.isSet("discovery-fallback")
+                        || Feature.V2_PROXY_FALLBACK.in(DiskMember.estimateRelease(config)));
+    }
+
+    /// Blocks while a discovery service waits for the initial members.
+    static HttpProxy start(Config config, EventLoops eventLoops) throws IOException {
+        var release = DiskMember.estimateRelease(config);
+        var listeners = new Listeners(config, eventLoops, () -> Feature.TRUSTED_CA_REQUIRES_CERTS.in(release));
+        var tls = new HttpProxy.Outgoing(listeners.dialing(), listeners.dialingClientUrls());
+        var addresses = listeners.clients();
+        var proxy = new HttpProxy(eventLoops, config, addresses, tls, peerUrls(config));
+        for (var url : config.addresses().listenClient()) {
+            LOG.info("proxy: listening for client requests on " + url);
+        }
+        return proxy;
+    }
+
+    private static List<String> peerUrls(Config config) throws IOException {
+        var file = new ClusterFile(Path.of(config.dataDir()));
+        if (file.exists()) {
+            if (Discovery.isConfigured(config)) {
+                LOG.warning(
+                        "discovery token ignored since the proxy has already been initialized. Valid cluster file found at "
+                                + file.path());
+            }
+            var urls = file.read();
+            LOG.info("proxy: using peer urls [" + String.join(" ", urls) + "] from cluster file " + file.path());
+            return urls;
+        }
+        try {
+            var cluster = InitialCluster.parse(Discovery.observe(config));
+            var urls = cluster.names().stream()
+                    .flatMap(name -> cluster.urls(name).stream())
+                    .sorted()
+                    .toList();
+            LOG.info("proxy: using peer urls [" + String.join(" ", urls) + "]");
+            return urls;
+        } catch (BadClusterException invalid) {
+            throw new IOException("error setting up initial cluster: " + invalid.getMessage(), invalid);
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.config.Config;
+import dev.cetera.config.Settings;
+import dev.cetera.config.Url;
+import dev.cetera.http.BodyAdmissionHandler;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.listener.HttpListener;
+import dev.cetera.listener.MuxListener;
+import dev.cetera.logs.Log;
+import dev.cetera.metrics.GrpcProxyMetrics;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenOptions;
+import dev.cetera.net.ListenerSecurity;
+import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.watch.WatchLimits;
+import dev.cetera.rpc.RpcLimits;
+import dev.cetera.tls.SelfSigned;
+import dev.cetera.tls.ServerTls;
+import dev.cetera.tls.TlsPolicy;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/// A running gRPC proxy: its listeners, its services and its connections to the members. It starts and stays up while
+/// no
+/// member is reachable. Thread-safe.
+public final class GrpcProxy implements AutoCloseable {
+    private static final Log LOG = Log.of("etcdmain");
+
+    /// The largest `--max-request-bytes` of a member.
+    private static final int MAX_SEND_BYTES = 1_000_000_000;
+
+    /// What a client of etcd sends at most, unless it is told otherwise.
+    private static final int CLIENT_SEND_BYTES = 2 << 20;
+
+    /// Runs from first to last.
+    private final Deque<Runnable> shutdown = new ArrayDeque<>();
+
+    private final InetSocketAddress address;
+
+    /// Starts to serve.
+    ///
+    /// @param flags those of `cetera grpc-proxy start`
+    /// @param fatal told if the proxy cannot continue
+    public GrpcProxy(
+            EventLoops eventLoops,
+            InetSocketAddress listen,
+            List<String> endpoints,
+            Settings flags,
+            Consumer<Throwable> fatal)
+            throws IOException {
+        this(eventLoops, listen, endpoints, flags, WatchLimits.ofHeap(maxRequestBytes(flags)), fatal);
+    }
+
+    GrpcProxy(
+            EventLoops eventLoops,
+            InetSocketAddress listen,
+            List<String> endpoints,
+            Settings flags,
+            WatchLimits watchLimits,
+            Consumer<Throwable> fatal)
+            throws IOException {
+        try {
+            var metrics = new GrpcProxyMetrics();
+            var security = security(flags, listen);
+            var members = new MemberConnections(flags, endpoints, maxSendBytes(flags));
+            shutdown.push(members::close);
+            var namespace = new Namespace(ByteString.copyFromUtf8(flags.text("namespace")));
+            var advertised = flags.text("advertise-client-url");
+            var registration = advertised.isEmpty()
+                    ? null
+                    : new Registration(
+                            members.upstream,
+                            namespace,
+                            advertised,
+                            flags.text("resolver-prefix"),
+                            flags.number("resolver-ttl"));
+            var options = new ProxyServices.Options(
+                    namespace,
+                    maxRequestBytes(flags),
+                    watchLimits,
+                    flags.bool("experimental-serializable-ordering"),
+                    flags.bool("experimental-enable-grpc-logging"));
+            var services = new ProxyServices(members.upstream, options, registration, metrics, fatal);
+            shutdown.push(services::close);
+
+            var routes = routes(members, metrics);
+            var listener = bind(eventLoops, listen, security, flags, metrics);
+            shutdown.push(listener::close);
+            for (var url : flags.urls("metrics-addr")) {
+                serveMetrics(eventLoops, url, security, routes);
+            }
+            listener.serve(services, flags.bool("enable-pprof") ? OpsRoutes.withPprof(routes) : routes);
+            address = listener.addresses().getFirst();
+            if (registration != null) {
+                registration.start();
+                shutdown.push(registration::close);
+            }
+        } catch (IOException | RuntimeException failed) {
+            close();
+            throw failed;
+        }
+        LOG.info("listening for grpc-proxy client requests on " + NetUtil.toSocketAddressString(address));
+    }
+
+    private static int maxSendBytes(Settings flags) {
+        long bytes = flags.number("max-send-bytes");
+        return bytes == 0 ? CLIENT_SEND_BYTES : (int) Math.min(bytes, MAX_SEND_BYTES);
+    }
+
+    private static int maxRequestBytes(Settings flags) {
+        return new RpcLimits(0, maxSendBytes(flags)).maxMessageBytes();
+    }
+
+    private static ListenerSecurity security(Settings flags, InetSocketAddress listen) throws IOException {
+        var trusted = flags.text("trusted-ca-file");
+        var policy = TlsPolicy.of(
+                flags.list("listen-cipher-suites"), flags.text("tls-min-version"), flags.text("tls-max-version"));
+        var side = new Config.Tls(
+                flags.text("cert-file"),
+                flags.text("key-file"),
+                "",
+                trusted,
+                flags.text("client-crl-file"),
+                !trusted.isEmpty(),
+                false);
+        if (side.isEmpty() && flags.bool("auto-tls")) {
+            side = SelfSigned.in(
+                    Path.of(flags.text("data-dir"), "fixtures", "proxy"),
+                    List.of(listen.getHostString()),
+                    flags.number("self-signed-cert-validity"));
+        }
+        return side.isEmpty()
+                ? ListenerSecurity.NONE
+                : new ListenerSecurity(
+                        ServerTls.open(side, policy, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
+    }
+
+    private static HttpRouter routes(MemberConnections members, GrpcProxyMetrics metrics) {
+        HttpRouter.Handler health = (_, reply) -> {
+            var _ = members.health().thenAccept(reply);
+        };
+        var prometheus = OpsRoutes.prometheus(metrics.registry);
+        return new HttpRouter(Map.of(
+                "/health", health, "/proxy/health", health, "/metrics", prometheus, "/proxy/metrics", prometheus));
+    }
+
+    private static MuxListener bind(
+            EventLoops eventLoops,
+            InetSocketAddress listen,
+            ListenerSecurity security,
+            Settings flags,
+            GrpcProxyMetrics metrics)
+            throws IOException {
+        long maxStreams = flags.number("max-concurrent-streams");
+        var options = new ListenOptions(
+                ListenOptions.Serves.BOTH,
+                false,
+                maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
+        return MuxListener.forClients(
+                eventLoops,
+                List.of(new MuxListener.Address(listen, flags.text("listen-addr"), security, options)),
+                maxRequestBytes(flags),
+                new Config.KeepAlive(
+                        flags.duration("grpc-keepalive-min-time").toNanos(),
+                        flags.duration("grpc-keepalive-interval").toNanos(),
+                        flags.duration("grpc-keepalive-timeout").toNanos()),
+                new MuxListener.Traffic(metrics.receivedBytes, metrics.sentBytes),
+                () -> List.of(new BodyAdmissionHandler(eventLoops.clientMemory())),
+                ConnectionTimeouts.DEFAULT);
+    }
+
+    private void serveMetrics(EventLoops eventLoops, Url url, ListenerSecurity security, HttpRouter routes)
+            throws IOException {
+        if (url.isSecure() && security.tls() == null) {
+            throw new IOException("--metrics-addr=" + url + " requires --cert-file and --key-file, or --auto-tls");
+        }
+        var socket = url.isSocketFile()
+                ? eventLoops.file(url.address())
+                : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
+        var listener = HttpListener.bind(
+                eventLoops,
+                new MuxListener.Address(socket, url.address(), url.isSecure() ? security : ListenerSecurity.NONE),
+                ConnectionTimeouts.DEFAULT);
+        shutdown.push(listener::close);
+        listener.serve(routes);
+        LOG.info("grpc-proxy: listening for metrics on " + url);
+    }
+
+    public InetSocketAddress address() {
+        return address;
+    }
+
+    /// Withdraws the registration and cuts off all clients.
+    @Override
+    public synchronized void close() {
+        while (!shutdown.isEmpty()) {
+            shutdown.pop().run();
+        }
+    }
+}

@@ -1,0 +1,261 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cetera.client.transport.StreamCall;
+import dev.cetera.metrics.Counter;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.ProxyThread;
+import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.rpc.RequestParser;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Serves `LeaseKeepAlive` over one upstream stream for each set of credentials. The requests for a lease that arrive
+/// during a renewal, or within [#PAUSE] after it, share the next one.
+///
+/// Invariant: a request is answered only by a renewal that was sent after it arrived, and no renewal is sent without a
+/// request. A client therefore never overestimates its lease, and a lease expires when its clients stop.
+///
+/// Confined to its thread, except for [#startCall] and the listener methods, which only submit tasks.
+final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteString> {
+    private static final Duration PAUSE = Duration.ofMillis(100);
+
+    /// The requests of one client stream that may await a response.
+    private static final int WINDOW = 64;
+
+    private final Upstream upstream;
+    private final ProxyThread thread;
+    private final int maxRequestBytes;
+    private final Counter renewals;
+    private final Map<Credentials, Session> sessions = new HashMap<>();
+
+    KeepAliveCoalescer(Upstream upstream, ProxyThread thread, int maxRequestBytes, Counter renewals) {
+        this.upstream = upstream;
+        this.thread = thread;
+        this.maxRequestBytes = maxRequestBytes;
+        this.renewals = renewals;
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, ByteString> call, Metadata headers) {
+        var client = new ClientStream(call, Credentials.of(headers));
+        call.sendHeaders(new Metadata());
+        thread.execute(() ->
+                sessions.computeIfAbsent(client.caller, Session::new).clients.add(client));
+        call.request(WINDOW);
+        return client;
+    }
+
+    /// The client streams with equal credentials, and their upstream stream.
+    private final class Session implements Upstream.StreamObserver<LeaseKeepAliveResponse> {
+        private final Credentials caller;
+        private final Set<ClientStream> clients = new HashSet<>();
+
+        /// The renewals in flight, oldest first, each with one entry for every request that it will answer.
+        private final SequencedMap<Long, List<ClientStream>> inFlight = new LinkedHashMap<>();
+
+        /// The requests for the next renewal of each lease that is in flight or pausing.
+        private final Map<Long, List<ClientStream>> waiting = new HashMap<>();
+
+        private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
+        private boolean open;
+
+        Session(Credentials caller) {
+            this.caller = caller;
+        }
+
+        void request(long lease, ClientStream client) {
+            var next = waiting.get(lease);
+            if (next != null) {
+                next.add(client);
+            } else {
+                renew(lease, new ArrayList<>(List.of(client)));
+            }
+        }
+
+        private void renew(long lease, List<ClientStream> requests) {
+            waiting.put(lease, new ArrayList<>());
+            inFlight.put(lease, requests);
+            if (stream == null) {
+                connect();
+            }
+            send(lease);
+        }
+
+        private void connect() {
+            stream = upstream.open(LeaseGrpc.getLeaseKeepAliveMethod(), caller.settings(), null, thread, this);
+        }
+
+        private void send(long lease) {
+            if (open && stream != null) {
+                renewals.increment();
+                stream.send(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+                stream.request(1);
+            }
+        }
+
+        @Override
+        public void opened() {
+            open = true;
+            inFlight.keySet().forEach(this::send);
+        }
+
+        @Override
+        public void message(LeaseKeepAliveResponse response) {
+            var requests = inFlight.remove(response.getID());
+            if (requests != null) {
+                var encoded = response.toByteString();
+                requests.forEach(client -> client.respond(response.getID(), encoded));
+                thread.schedule(() -> renewIfRequested(response.getID()), PAUSE);
+            }
+        }
+
+        private void renewIfRequested(long lease) {
+            var requests = waiting.remove(lease);
+            if (requests != null && !requests.isEmpty()) {
+                renew(lease, requests);
+            }
+        }
+
+        /// Members renew in order, so a refusal concerns the oldest request, and only its clients.
+        @Override
+        public void closed(Status status) {
+            stream = null;
+            open = false;
+            if (status.getCode() == Status.Code.UNAVAILABLE || Upstream.isConnectionLoss(status)) {
+                var unavailable = Status.UNAVAILABLE.withDescription(status.getDescription());
+                List.copyOf(clients).forEach(client -> client.close(unavailable));
+            } else if (!inFlight.isEmpty()) {
+                var refused = inFlight.pollFirstEntry();
+                refused.getValue().forEach(client -> client.close(status));
+                renewIfRequested(refused.getKey());
+                if (stream == null && !inFlight.isEmpty() && !clients.isEmpty()) {
+                    connect();
+                }
+            }
+        }
+
+        void leave(ClientStream client) {
+            clients.remove(client);
+            for (long lease : client.unanswered) {
+                var next = waiting.get(lease);
+                if (next != null) {
+                    next.remove(client);
+                }
+                var current = inFlight.get(lease);
+                if (!open && current != null && current.remove(client) && current.isEmpty()) {
+                    inFlight.remove(lease); // never sent, and nothing must renew a lease for a client that has left
+                    renewIfRequested(lease);
+                }
+            }
+            if (clients.isEmpty()) {
+                sessions.remove(caller);
+                if (stream != null) {
+                    stream.cancel();
+                }
+            }
+        }
+    }
+
+    /// One client's keep-alive stream.
+    private final class ClientStream extends ServerCall.Listener<InputStream> {
+        private final ServerCall<InputStream, ByteString> call;
+        private final Credentials caller;
+        private final List<Long> unanswered = new ArrayList<>();
+
+        /// Answered requests whose place in the window is not yet given back, because the client does not read.
+        private int answered;
+
+        private boolean halfClosed;
+        private boolean closed;
+
+        ClientStream(ServerCall<InputStream, ByteString> call, Credentials caller) {
+            this.call = call;
+            this.caller = caller;
+        }
+
+        @Override
+        public void onMessage(InputStream message) {
+            try {
+                long lease = RequestParser.parse(message, LeaseKeepAliveRequest.parser(), maxRequestBytes)
+                        .getID();
+                thread.execute(() -> {
+                    if (!closed) {
+                        unanswered.add(lease);
+                        session().request(lease, this);
+                    }
+                });
+            } catch (StatusException malformed) {
+                thread.execute(() -> close(malformed.getStatus()));
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            thread.execute(() -> {
+                halfClosed = true;
+                proceed();
+            });
+        }
+
+        @Override
+        public void onReady() {
+            thread.execute(this::proceed);
+        }
+
+        @Override
+        public void onCancel() {
+            thread.execute(() -> close(Status.CANCELLED));
+        }
+
+        private Session session() {
+            return Objects.requireNonNull(sessions.get(caller));
+        }
+
+        void respond(Long lease, ByteString response) {
+            if (!closed) {
+                unanswered.remove(lease);
+                answered++;
+                call.sendMessage(response);
+                proceed();
+            }
+        }
+
+        private void proceed() {
+            if (halfClosed && unanswered.isEmpty()) {
+                close(Status.OK);
+            } else if (!closed && answered > 0 && call.isReady()) {
+                call.request(answered);
+                answered = 0;
+            }
+        }
+
+        void close(Status status) {
+            if (!closed) {
+                closed = true;
+                session().leave(this);
+                if (!call.isCancelled()) {
+                    call.close(status, new Metadata());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.MemberListResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.client.transport.CallSettings;
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.client.transport.TlsContexts;
+import dev.cetera.client.transport.Transport;
+import dev.cetera.client.transport.TransportConfig;
+import dev.cetera.config.Settings;
+import dev.cetera.golang.GoJson;
+import dev.cetera.http.Response;
+import dev.cetera.logs.Log;
+import dev.cetera.proxy.grpc.call.Upstream;
+import io.grpc.Status;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/// The proxy's connections to the members: their TLS, the endpoint list and the health check. Thread-safe.
+final class MemberConnections implements AutoCloseable {
+    private static final Log LOG = Log.of("proxy/grpcproxy");
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+    private static final CallSettings SYNC = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
+    private static final CallSettings HEALTH =
+            CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1)).withMetadata("hasleader", "true");
+    private static final RangeRequest HEALTH_READ = RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a"))
+            .setCountOnly(true)
+            .build();
+
+    /// A member that has a leader and refuses the proxy's own identity serves clients that bring a token.
+    private static final Set<String> HEALTHY_REFUSALS =
+            Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text());
+
+    final Upstream upstream;
+
+    private final Transport transport;
+    private final boolean encrypted;
+
+    /// Runs the transport's callbacks, none of which waits.
+    private final ForkJoinPool callbacks = new ForkJoinPool(
+            Runtime.getRuntime().availableProcessors(), ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
+
+    /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
+    MemberConnections(Settings flags, List<String> endpoints, int maxSendBytes) {
+        var probeInterval = flags.duration("dial-keepalive-time");
+        long maxReceiveBytes = flags.number("max-recv-bytes") == 0 ? Integer.MAX_VALUE : flags.number("max-recv-bytes");
+        var tls = tls(flags);
+        encrypted = tls != null
+                || endpoints.stream()
+                        .allMatch(each -> EndpointAddress.parse(each).secure());
+        transport = new Transport(new TransportConfig(
+                endpoints.stream().map(EndpointAddress::parse).toList(),
+                tls,
+                TransportConfig.Scope.ALL_BUT_HTTP,
+                null,
+                null,
+                probeInterval.isZero() ? PROBE_INTERVAL : probeInterval,
+                probeInterval.isZero()
+                        ? PROBE_TIMEOUT
+                        : Duration.ofNanos(flags.positiveNanos("dial-keepalive-timeout")),
+                flags.bool("permit-without-stream")
+                        ? TransportConfig.Probing.ALL
+                        : TransportConfig.Probing.WITH_OPEN_CALLS,
+                maxSendBytes,
+                (int) Math.min(maxReceiveBytes, Runtime.getRuntime().maxMemory() / 8),
+                callbacks,
+                Map::of,
+                (_, _, _, _, _) -> {}));
+        upstream = new Upstream(transport);
+        var syncInterval = flags.duration("endpoints-auto-sync-interval");
+        if (syncInterval.isPositive()) {
+            var _ = transport.every(this::sync, syncInterval.toNanos());
+        }
+    }
+
+    private static @Nullable SSLContext tls(Settings flags) {
+        var authorities = path(flags.text("cacert"));
+        var certificate = path(flags.text("cert"));
+        boolean unverified = flags.bool("insecure-skip-tls-verify");
+        if (authorities == null && certificate == null && !unverified) {
+            return null;
+        }
+        var checks = unverified ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
+        return TlsContexts.context(authorities, certificate, path(flags.text("key")), checks);
+    }
+
+    private static @Nullable Path path(String text) {
+        return text.isEmpty() ? null : Path.of(text);
+    }
+
+    private void sync() {
+        var _ = upstream.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance(), SYNC)
+                .thenAccept(this::useMembers)
+                .exceptionally(failure -> {
+                    LOG.warning("failed to synchronize endpoints: " + failure.getCause());
+                    return null;
+                });
+    }
+
+    /// A proxy that uses TLS never changes to a member's cleartext URL.
+    private void useMembers(MemberListResponse list) {
+        var urls = list.getMembersList().stream()
+                .filter(member -> !member.getIsLearner())
+                .flatMap(member -> member.getClientURLsList().stream())
+                .filter(url -> !encrypted || !EndpointAddress.parse(url).cleartext())
+                .toList();
+        if (!urls.isEmpty() && !Set.copyOf(urls).equals(Set.copyOf(transport.endpoints()))) {
+            transport.endpoints(urls);
+            LOG.info("synchronized endpoints to " + urls);
+        }
+    }
+
+    /// Returns the response of `/health`: whether a linearizable read succeeds within a second.
+    CompletableFuture<Response> health() {
+        return upstream.call(KVGrpc.getRangeMethod(), HEALTH_READ, HEALTH).handle((_, failure) -> {
+            var reason = failure == null
+                    ? ""
+                    : String.valueOf(Status.fromThrowable(failure).getDescription());
+            return failure == null || HEALTHY_REFUSALS.contains(reason)
+                    ? Response.json("{\"health\":\"true\"}")
+                    : Response.of(
+                            503,
+                            Response.JSON,
+                            "{\"health\":\"false\",\"reason\":" + GoJson.quote("GET ERROR:" + reason) + "}");
+        });
+    }
+
+    /// The pool's threads end by themselves when they are idle; the transport still needs them while it closes.
+    @Override
+    public void close() {
+        transport.close();
+    }
+}

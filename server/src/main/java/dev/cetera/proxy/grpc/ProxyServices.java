@@ -1,0 +1,192 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.api.etcdserverpb.RangeStreamResponse;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.v3electionpb.ElectionGrpc;
+import dev.cetera.api.v3lockpb.LockGrpc;
+import dev.cetera.metrics.GrpcProxyMetrics;
+import dev.cetera.proxy.grpc.call.Encoded;
+import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.ProxyThread;
+import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.proxy.grpc.watch.WatchCoalescer;
+import dev.cetera.proxy.grpc.watch.WatchLimits;
+import dev.cetera.rpc.RequestParser;
+import io.grpc.HandlerRegistry;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.health.v1.HealthGrpc;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// The gRPC methods of the proxy. Those without a handler of their own are relayed unchanged. Thread-safe.
+final class ProxyServices extends HandlerRegistry implements AutoCloseable {
+    private static final List<ServiceDescriptor> SERVICES = List.of(
+            KVGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            HealthGrpc.getServiceDescriptor());
+
+    /// Methods that change keys, history or permissions in ways that their request does not show.
+    private static final Set<MethodDescriptor<?, ?>> CLEAR_CACHE = Set.of(
+            KVGrpc.getCompactMethod(),
+            LeaseGrpc.getLeaseRevokeMethod(),
+            LockGrpc.getLockMethod(),
+            LockGrpc.getUnlockMethod(),
+            ElectionGrpc.getCampaignMethod(),
+            ElectionGrpc.getProclaimMethod(),
+            ElectionGrpc.getResignMethod(),
+            AuthGrpc.getAuthEnableMethod(),
+            AuthGrpc.getAuthDisableMethod(),
+            AuthGrpc.getUserDeleteMethod(),
+            AuthGrpc.getUserChangePasswordMethod(),
+            AuthGrpc.getUserRevokeRoleMethod(),
+            AuthGrpc.getRoleDeleteMethod(),
+            AuthGrpc.getRoleGrantPermissionMethod(),
+            AuthGrpc.getRoleRevokePermissionMethod());
+
+    private static final long MAX_CACHE_BYTES = 64 << 20;
+
+    private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+    private final Upstream upstream;
+    private final GrpcProxyMetrics metrics;
+    private final int maxRequestBytes;
+    private final boolean logged;
+    private final RangeCache cache =
+            new RangeCache(Math.min(MAX_CACHE_BYTES, Runtime.getRuntime().maxMemory() / 16), System::nanoTime);
+    private final WatchCoalescer watches;
+
+    /// Apart from `relays`, so that no snapshot delays a renewal.
+    private final ProxyThread leases;
+
+    private final ProxyThread relays;
+
+    /// What the flags say about the services. Immutable.
+    ///
+    /// @param ordered see `--experimental-serializable-ordering`
+    /// @param logged whether every call is logged
+    record Options(
+            Namespace namespace, int maxRequestBytes, WatchLimits watchLimits, boolean ordered, boolean logged) {}
+
+    /// @param registration null to list the real members
+    ProxyServices(
+            Upstream upstream,
+            Options options,
+            @Nullable Registration registration,
+            GrpcProxyMetrics metrics,
+            Consumer<Throwable> fatal) {
+        this.upstream = upstream;
+        this.metrics = metrics;
+        this.maxRequestBytes = options.maxRequestBytes();
+        this.logged = options.logged();
+        var namespace = options.namespace();
+        watches = new WatchCoalescer(upstream, namespace, options.watchLimits(), maxRequestBytes, metrics, fatal);
+        leases = new ProxyThread("proxy-lease", fatal);
+        relays = new ProxyThread("proxy-relay", fatal);
+        for (var service : SERVICES) {
+            metrics.grpc.register(service);
+            service.getMethods().forEach(this::relay);
+        }
+
+        var kv = new KvProxy(upstream, namespace, cache, options.ordered(), metrics);
+        unary(KVGrpc.getRangeMethod(), kv::range);
+        unary(KVGrpc.getPutMethod(), kv::put);
+        unary(KVGrpc.getDeleteRangeMethod(), kv::deleteRange);
+        unary(KVGrpc.getTxnMethod(), kv::txn);
+        add(WatchGrpc.getWatchMethod(), watches);
+        add(
+                LeaseGrpc.getLeaseKeepAliveMethod(),
+                new KeepAliveCoalescer(upstream, leases, maxRequestBytes, metrics.upstreamRenewals));
+        if (registration != null) {
+            unary(ClusterGrpc.getMemberListMethod(), (_, _) -> registration.memberList());
+        }
+        if (!namespace.isEmpty()) {
+            stream(
+                    KVGrpc.getRangeStreamMethod(),
+                    namespace::add,
+                    Encoded.changing(RangeStreamResponse.parser(), namespace::remove));
+            var timeToLive = Encoded.responses(LeaseGrpc.getLeaseTimeToLiveMethod());
+            var removal = Encoded.changing(LeaseTimeToLiveResponse.parser(), namespace::remove);
+            unary(timeToLive, (caller, request) -> {
+                var call = upstream.call(timeToLive, request, caller.settings());
+                return UnaryRelay.cancelling(call, call.thenApply(removal));
+            });
+        }
+    }
+
+    @SuppressWarnings("unchecked") // all services are generated from protobuf
+    private void relay(MethodDescriptor<?, ?> generated) {
+        var method = Encoded.responses((MethodDescriptor<Message, ?>) generated);
+        if (method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING) {
+            stream(method, UnaryOperator.identity(), UnaryOperator.identity());
+        } else if (CLEAR_CACHE.contains(generated)) {
+            unary(
+                    method,
+                    (caller, request) -> KvProxy.then(upstream.call(method, request, caller.settings()), cache::clear));
+        } else if (method.getType() == MethodDescriptor.MethodType.UNARY) {
+            unary(method, (caller, request) -> upstream.call(method, request, caller.settings()));
+        }
+    }
+
+    private <Q extends Message> void unary(MethodDescriptor<Q, ?> method, UnaryRelay.Operation<Q> operation) {
+        add(method, UnaryRelay.handler(parser(method), maxRequestBytes, operation));
+    }
+
+    private <Q extends Message> void stream(
+            MethodDescriptor<Q, ?> method, UnaryOperator<Q> requests, UnaryOperator<ByteString> responses) {
+        var route = new StreamRelay.Route<>(upstream, relays, Encoded.responses(method), requests, responses);
+        var parser = parser(method);
+        add(method, (call, headers) -> new StreamRelay<>(call, headers, parser, maxRequestBytes, route));
+    }
+
+    private void add(MethodDescriptor<?, ?> method, ServerCallHandler<InputStream, ByteString> handler) {
+        methods.put(
+                method.getFullMethodName(),
+                ServerMethodDefinition.create(
+                        method.toBuilder(RequestParser.BYTES, Encoded.MARSHALLER)
+                                .build(),
+                        new CallObserver<>(handler, metrics.grpc.of(method), logged)));
+    }
+
+    @SuppressWarnings("unchecked") // a message's parser makes messages of its own type
+    private static <Q extends Message> Parser<Q> parser(MethodDescriptor<Q, ?> method) {
+        var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
+        return (Parser<Q>)
+                Objects.requireNonNull(marshaller.getMessagePrototype()).getParserForType();
+    }
+
+    @Override
+    public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
+        return methods.get(methodName);
+    }
+
+    @Override
+    public void close() {
+        watches.close();
+        leases.close();
+        relays.close();
+    }
+}

@@ -1,0 +1,198 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import com.google.gson.annotations.SerializedName;
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.MemberListResponse;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.client.transport.CallSettings;
+import dev.cetera.golang.GoJson;
+import dev.cetera.logs.Log;
+import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.Upstream;
+import io.grpc.MethodDescriptor;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Presents proxies in place of members, so that clients that synchronize their endpoints stay behind them. With a
+/// resolver prefix, each proxy keeps the key `PREFIX/ADDRESS` on a lease, in the format of etcd's name resolver, and
+/// lists all such keys. Thread-safe.
+final class Registration implements AutoCloseable {
+    private static final Log LOG = Log.of("proxy/grpcproxy");
+    private static final Gson GSON = new Gson();
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final CallSettings CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
+    private static final CallSettings SHORT_CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1));
+
+    private final Upstream upstream;
+    private final Member self;
+    private final long ttlSeconds;
+
+    /// The prefix of all registrations, with the namespace; null if proxies do not register.
+    private final @Nullable ByteString directory;
+
+    private volatile @Nullable Thread thread;
+
+    /// 0 for none.
+    private volatile long lease;
+
+    /// @param prefix empty if proxies do not register
+    Registration(Upstream upstream, Namespace namespace, String address, String prefix, long ttlSeconds) {
+        this.upstream = upstream;
+        this.ttlSeconds = ttlSeconds;
+        this.self =
+                Member.newBuilder().setName(hostName()).addClientURLs(address).build();
+        this.directory = prefix.isEmpty() ? null : namespace.prefix().concat(ByteString.copyFromUtf8(prefix + "/"));
+    }
+
+    private static String hostName() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException unresolved) {
+            return System.getenv().getOrDefault("HOSTNAME", "");
+        }
+    }
+
+    /// Registers in the background, and again whenever the lease is lost.
+    void start() {
+        var registry = directory;
+        if (registry != null) {
+            thread = Thread.ofVirtual().name("proxy-register").start(() -> maintain(registry));
+        }
+    }
+
+    private void maintain(ByteString registry) {
+        boolean registered = false;
+        try {
+            while (true) {
+                var delay = Duration.ofSeconds(ttlSeconds).dividedBy(3);
+                try {
+                    if (lease != 0 && !renew()) {
+                        LOG.warning("session expired; possible network partition or server restart");
+                        lease = 0;
+                        registered = false;
+                    }
+                    if (!registered) {
+                        register(registry);
+                        registered = true;
+                    }
+                } catch (ExecutionException failed) {
+                    LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + failed.getCause());
+                    delay = RETRY_DELAY;
+                }
+                Thread.sleep(delay);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// A stream with a single request is a unary call on the wire.
+    private boolean renew() throws ExecutionException, InterruptedException {
+        var once = LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .build();
+        return upstream.call(
+                                once,
+                                LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
+                                CALL)
+                        .get()
+                        .getTTL()
+                > 0;
+    }
+
+    private void register(ByteString registry) throws ExecutionException, InterruptedException {
+        if (lease == 0) {
+            var grant = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+            lease = upstream.call(LeaseGrpc.getLeaseGrantMethod(), grant, CALL)
+                    .get()
+                    .getID();
+        }
+        var address = self.getClientURLs(0);
+        var metadata = "{\"name\":" + GoJson.quote(self.getName()) + "}";
+        var put = PutRequest.newBuilder()
+                .setKey(registry.concat(ByteString.copyFromUtf8(address)))
+                .setValue(ByteString.copyFromUtf8("{\"Op\":0,\"Addr\":" + GoJson.quote(address) + ",\"Metadata\":"
+                        + GoJson.quote(metadata) + "}"))
+                .setLease(lease)
+                .build();
+        var _ = upstream.call(KVGrpc.getPutMethod(), put, CALL).get();
+        LOG.info("registered " + GoJson.quote(address) + " with " + ttlSeconds + "-second lease");
+    }
+
+    /// Returns the registered proxies, or this one if there are none or they cannot be read.
+    CompletableFuture<ByteString> memberList() {
+        if (directory == null) {
+            return CompletableFuture.completedFuture(encode(List.of()));
+        }
+        var range = RangeRequest.newBuilder()
+                .setKey(directory)
+                .setRangeEnd(Namespace.prefixEnd(directory))
+                .setSerializable(true)
+                .build();
+        return upstream.call(KVGrpc.getRangeMethod(), range, SHORT_CALL)
+                .handle((response, _) -> encode(response == null ? List.of() : response.getKvsList()));
+    }
+
+    private ByteString encode(List<KeyValue> registrations) {
+        var members = registrations.stream().flatMap(Registration::member).toList();
+        return MemberListResponse.newBuilder()
+                .addAllMembers(members.isEmpty() ? List.of(self) : members)
+                .build()
+                .toByteString();
+    }
+
+    /// Skips a value that is no proxy's registration.
+    private static Stream<Member> member(KeyValue registration) {
+        try {
+            var entry = GSON.fromJson(registration.getValue().toStringUtf8(), Entry.class);
+            if (entry == null || entry.address() == null) {
+                return Stream.empty();
+            }
+            var metadata = GSON.fromJson(entry.metadata(), Metadata.class);
+            var name = metadata == null || metadata.name() == null ? "" : metadata.name();
+            return Stream.of(Member.newBuilder()
+                    .setName(name)
+                    .addClientURLs(entry.address())
+                    .build());
+        } catch (JsonParseException foreign) {
+            return Stream.empty();
+        }
+    }
+
+    private record Entry(
+            @SerializedName("Addr") @Nullable String address,
+            @SerializedName("Metadata") @Nullable String metadata) {}
+
+    private record Metadata(@Nullable String name) {}
+
+    /// Revokes the lease if a member responds in time; otherwise it expires.
+    @Override
+    public void close() {
+        var running = thread;
+        if (running != null) {
+            running.interrupt();
+        }
+        if (lease != 0) {
+            var revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
+            var _ = upstream.call(LeaseGrpc.getLeaseRevokeMethod(), revoke, SHORT_CALL)
+                    .handle((_, _) -> true)
+                    .join();
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.cetera.client.transport.StreamCall;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.rpc.call.SingleRequestListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.InputStream;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Relays one call with a single request and a stream of responses, such as `Snapshot`. It asks the member for the next
+/// response only when the client can take it.
+///
+/// The listener methods run on the event loop and only submit tasks. All else is confined to the route's thread.
+final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
+    /// How the calls of one method are relayed. Immutable.
+    record Route<Q>(
+            Upstream upstream,
+            Executor thread,
+            MethodDescriptor<Q, ByteString> method,
+            UnaryOperator<Q> requests,
+            UnaryOperator<ByteString> responses) {}
+
+    private final Route<Q> route;
+    private final Credentials caller;
+    private @Nullable StreamCall<Q, ByteString> stream;
+    private boolean awaitsClient;
+    private boolean ended;
+
+    StreamRelay(
+            ServerCall<InputStream, ByteString> call,
+            Metadata headers,
+            Parser<Q> parser,
+            int maxBytes,
+            Route<Q> route) {
+        super(call, parser, maxBytes);
+        this.route = route;
+        this.caller = Credentials.of(headers);
+        call.request(2);
+    }
+
+    @Override
+    public void begin(Q request) {
+        route.thread().execute(() -> {
+            if (!ended) {
+                call.sendHeaders(new Metadata());
+                var observer = new Responses(route.requests().apply(request));
+                stream = route.upstream().open(route.method(), caller.settings(), null, route.thread(), observer);
+            }
+        });
+    }
+
+    @Override
+    public void onReady() {
+        route.thread().execute(this::requestNext);
+    }
+
+    private void requestNext() {
+        if (awaitsClient && call.isReady()) {
+            awaitsClient = false;
+            Objects.requireNonNull(stream).request(1);
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        super.onCancel();
+        route.thread().execute(() -> end(Status.CANCELLED));
+    }
+
+    private void end(Status status) {
+        if (!ended) {
+            ended = true;
+            if (stream != null) {
+                stream.cancel();
+            }
+            if (!call.isCancelled()) {
+                call.close(status, new Metadata());
+            }
+        }
+    }
+
+    private final class Responses implements Upstream.StreamObserver<ByteString> {
+        private final Q request;
+
+        Responses(Q request) {
+            this.request = request;
+        }
+
+        @Override
+        public void opened() {
+            var open = Objects.requireNonNull(stream);
+            open.send(request);
+            open.halfClose();
+            open.request(1);
+        }
+
+        @Override
+        public void message(ByteString message) {
+            if (ended) {
+                return;
+            }
+            try {
+                call.sendMessage(route.responses().apply(message));
+                awaitsClient = true;
+                requestNext();
+            } catch (StatusRuntimeException malformed) {
+                end(malformed.getStatus());
+            }
+        }
+
+        @Override
+        public void closed(Status status) {
+            end(status);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.cetera.proxy.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.rpc.ChunkedResponseSink;
+import dev.cetera.rpc.call.SingleRequestListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Serves one unary call by an [Operation]. When the client cancels or its deadline passes, the operation is cancelled,
+/// and with it the call to the member. Confined to the call's event loop, except for the response.
+final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
+    /// Not "too many requests", which would tell the client that a write had no effect.
+    private static final Status OVERLOADED =
+            Status.UNAVAILABLE.withDescription("grpcproxy: response dropped because too many are unread");
+
+    /// Produces the encoded response to a request, without blocking.
+    @FunctionalInterface
+    interface Operation<Q> {
+        CompletableFuture<ByteString> run(Credentials caller, Q request);
+    }
+
+    private final Credentials caller;
+    private final Operation<Q> operation;
+    private final @Nullable ChunkedResponseSink connection;
+    private @Nullable CompletableFuture<ByteString> pending;
+    private boolean cancelled;
+
+    private UnaryRelay(
+            ServerCall<InputStream, ByteString> call,
+            Parser<Q> parser,
+            int maxBytes,
+            Credentials caller,
+            Operation<Q> operation) {
+        super(call, parser, maxBytes);
+        this.caller = caller;
+        this.operation = operation;
+        this.connection = ChunkedResponseSink.of(call);
+    }
+
+    static <Q extends Message> ServerCallHandler<InputStream, ByteString> handler(
+            Parser<Q> parser, int maxBytes, Operation<Q> operation) {
+        return (call, headers) -> {
+            call.request(2);
+            return new UnaryRelay<>(call, parser, maxBytes, Credentials.of(headers), operation);
+        };
+    }
+
+    /// Returns `next`, whose cancellation now also cancels `source`.
+    static <T> CompletableFuture<T> cancelling(CompletableFuture<?> source, CompletableFuture<T> next) {
+        var _ = next.whenComplete((_, _) -> source.cancel(false));
+        return next;
+    }
+
+    @Override
+    public void begin(Q request) {
+        pending = operation.run(caller, request);
+        var _ = pending.whenComplete(this::respond);
+    }
+
+    private synchronized void respond(@Nullable ByteString response, @Nullable Throwable failure) {
+        if (cancelled) {
+            return;
+        }
+        if (response == null) {
+            call.close(Status.fromThrowable(failure), new Metadata());
+        } else if (response.size() > LEAST_BYTES && connection != null && connection.isOverloaded()) {
+            call.close(OVERLOADED, new Metadata());
+        } else {
+            unsent(Math.max(LEAST_BYTES, response.size()));
+            call.sendHeaders(new Metadata());
+            call.sendMessage(response);
+            call.close(Status.OK, new Metadata());
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        synchronized (this) {
+            cancelled = true;
+        }
+        if (pending != null) {
+            pending.cancel(false);
+        }
+        super.onCancel();
+    }
+}

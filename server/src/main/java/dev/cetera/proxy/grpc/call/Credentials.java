@@ -1,0 +1,42 @@
+package dev.cetera.proxy.grpc.call;
+
+import dev.cetera.client.transport.CallSettings;
+import dev.cetera.rpc.MetadataKeys;
+import io.grpc.Metadata;
+import java.util.HashMap;
+import java.util.Map;
+
+/// The metadata of a client's call that can change a member's response: its token, and whether it requires a leader.
+///
+/// Calls share a cached response, an upstream watch or a lease renewal only if their credentials are equal. A member
+/// would treat such calls alike, so sharing never shows one caller what only another may read. Immutable.
+public record Credentials(Map<String, String> metadata) {
+    /// Those of the proxy's own calls.
+    public static final Credentials NONE = new Credentials(Map.of());
+
+    public Credentials {
+        metadata = Map.copyOf(metadata);
+    }
+
+    public static Credentials of(Metadata headers) {
+        var kept = new HashMap<String, String>();
+        for (var key : MetadataKeys.ALL) {
+            var values = headers.getAll(key);
+            if (values != null && !key.equals(MetadataKeys.CLIENT_VERSION)) {
+                kept.put(key.name(), values.iterator().next());
+            }
+        }
+        return new Credentials(kept);
+    }
+
+    /// The settings of an upstream call on this caller's behalf.
+    public CallSettings settings() {
+        return new CallSettings(null, metadata, null);
+    }
+
+    /// Omits the token.
+    @Override
+    public String toString() {
+        return "Credentials" + metadata.keySet();
+    }
+}

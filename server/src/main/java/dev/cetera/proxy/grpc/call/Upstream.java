@@ -1,0 +1,87 @@
+package dev.cetera.proxy.grpc.call;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.client.transport.CallFailure;
+import dev.cetera.client.transport.CallSettings;
+import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.client.transport.StreamCall;
+import dev.cetera.client.transport.Transport;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The proxy's calls to the members, over the client's transport. A request that may have reached a member is never
+/// repeated: the proxy's own clients decide that. Thread-safe.
+public final class Upstream {
+    private final Transport transport;
+
+    /// Receives the events of an upstream stream, on the executor that was given with it.
+    public interface StreamObserver<A> {
+        /// The stream accepts requests from now on.
+        void opened();
+
+        void message(A message);
+
+        void closed(Status status);
+    }
+
+    public Upstream(Transport transport) {
+        this.transport = transport;
+    }
+
+    /// Sends a request as soon as a member is connected. Cancelling the future cancels the call. [Status#fromThrowable]
+    /// gives the status of a failure.
+    public <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, CallSettings settings) {
+        return transport.call(
+                method,
+                request,
+                RetryPolicy.IF_NOT_SENT,
+                settings,
+                Function.identity(),
+                failure -> status(failure).asRuntimeException());
+    }
+
+    /// Opens a stream as soon as a member is connected. The observer hears `opened` before any message.
+    ///
+    /// @param failed an earlier stream whose member is to be avoided, or null
+    /// @param executor runs its tasks one at a time, and none before the current one has returned
+    public <Q, A> StreamCall<Q, A> open(
+            MethodDescriptor<Q, A> method,
+            CallSettings settings,
+            @Nullable StreamCall<?, ?> failed,
+            Executor executor,
+            StreamObserver<A> observer) {
+        return transport.open(method, settings, failed, new StreamCall.Listener<>() {
+            @Override
+            public void opened(StreamCall<Q, A> stream, String endpoint) {
+                executor.execute(observer::opened);
+            }
+
+            @Override
+            public void message(StreamCall<Q, A> stream, A message) {
+                executor.execute(() -> observer.message(message));
+            }
+
+            @Override
+            public void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
+                executor.execute(() -> observer.closed(failure == null ? Status.OK : status(failure)));
+            }
+        });
+    }
+
+    private static Status status(CallFailure failure) {
+        return failure.origin() == CallFailure.Origin.CLOSED ? Refusal.STOPPED.status() : failure.status();
+    }
+
+    /// Whether an endless stream ended because its member or the connection did, rather than by a refusal.
+    public static boolean isConnectionLoss(Status status) {
+        return switch (status.getCode()) {
+            case OK, CANCELLED, INTERNAL -> true;
+            case UNAVAILABLE -> !Refusal.NO_LEADER.text().equals(status.getDescription());
+            default -> false;
+        };
+    }
+}

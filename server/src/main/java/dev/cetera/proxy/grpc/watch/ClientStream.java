@@ -1,0 +1,320 @@
+package dev.cetera.proxy.grpc.watch;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.rpc.RequestParser;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/// One client's watch stream. It reads a request only after the previous one has been handled and while the client
+/// reads, so creations are confirmed in order and responses cannot pile up.
+///
+/// The listener methods run on the event loop and only submit tasks. All else is confined to the coalescer's thread.
+final class ClientStream extends ServerCall.Listener<InputStream> {
+    private static final long NO_WATCH = -1;
+    private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+    private static final String TOO_MANY =
+            "rpc error: code = ResourceExhausted desc = grpcproxy: too many watchers; cancel some, or raise -Xmx";
+
+    private final WatchCoalescer hub;
+    private final ServerCall<InputStream, ByteString> call;
+    private final Credentials credentials;
+    private final ResponseWriter writer;
+    private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
+
+    /// Watchers that may have something to send, served in turn.
+    private final Queue<Watcher> queue = new ArrayDeque<>();
+
+    /// The watchers for which the current progress request is not settled.
+    private final Set<Watcher> unconfirmed = new HashSet<>();
+
+    private boolean progressRequested;
+
+    /// Whether another progress request arrived during the current one.
+    private boolean progressRequestedAgain;
+
+    private @Nullable Future<?> probe;
+    private long nextId;
+    private boolean requestHandled;
+    private boolean closed;
+
+    ClientStream(WatchCoalescer hub, ServerCall<InputStream, ByteString> call, Credentials credentials) {
+        this.hub = hub;
+        this.call = call;
+        this.credentials = credentials;
+        this.writer = new ResponseWriter(hub, call, () -> hub.markDirty(this));
+    }
+
+    @Override
+    public void onMessage(InputStream message) {
+        try {
+            var request = RequestParser.parse(message, WatchRequest.parser(), hub.maxRequestBytes);
+            hub.thread.execute(() -> handle(request));
+        } catch (StatusException malformed) {
+            hub.thread.execute(() -> close(malformed.getStatus()));
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        hub.thread.execute(this::release);
+    }
+
+    // ---- requests ----
+
+    private void handle(WatchRequest request) {
+        if (closed) {
+            return;
+        }
+        switch (request.getRequestUnionCase()) {
+            case CREATE_REQUEST -> {
+                create(request.getCreateRequest());
+                return;
+            }
+            case CANCEL_REQUEST -> {
+                var watcher = watchers.get(request.getCancelRequest().getWatchId());
+                if (watcher != null) {
+                    end(watcher, response().setCanceled(true).build());
+                }
+            }
+            case PROGRESS_REQUEST -> requestProgress();
+            case REQUESTUNION_NOT_SET -> {}
+        }
+        acceptNextRequest();
+    }
+
+    private void acceptNextRequest() {
+        requestHandled = true;
+        hub.markDirty(this);
+    }
+
+    private void create(WatchCreateRequest request) {
+        long id = request.getWatchId();
+        if (id == 0) {
+            while (watchers.containsKey(nextId)) {
+                nextId++;
+            }
+            id = nextId;
+        } else if (watchers.containsKey(id)) {
+            refuse(response().setCanceled(true).setCancelReason(DUPLICATE_ID));
+            return;
+        }
+        var watcher = new Watcher(this, WatchKey.of(credentials, request, hub.namespace), id, request);
+        if (hub.admit(watcher)) {
+            watchers.put(id, watcher);
+            probe = hub.create(watcher);
+        } else {
+            refuse(response().setCanceled(true).setCancelReason(TOO_MANY));
+        }
+    }
+
+    private void refuse(WatchResponse.Builder refusal) {
+        writer.write(refusal.setWatchId(NO_WATCH).setCreated(true).build());
+        acceptNextRequest();
+    }
+
+    private WatchResponse.Builder response() {
+        return WatchResponse.newBuilder().setHeader(hub.header());
+    }
+
+    /// Called when the watcher's source is established at a member. Confirms its creation, if that is still to do.
+    void confirm(Watcher watcher, ResponseHeader current) {
+        if (!watcher.created) {
+            watcher.created = true;
+            watcher.startAfter(current);
+            if (watcher.id == nextId) {
+                nextId++;
+            }
+            writer.write(WatchResponse.newBuilder()
+                    .setHeader(Objects.requireNonNull(watcher.creation))
+                    .setWatchId(watcher.id)
+                    .setCreated(true)
+                    .build());
+            writer.flush(); // some clients expect this response in a frame of its own
+            acceptNextRequest();
+        }
+        enqueue(watcher);
+    }
+
+    /// Ends a watcher with a response that cancels or refuses it.
+    void end(Watcher watcher, WatchResponse response) {
+        if (watcher.ended) {
+            return;
+        }
+        watchers.remove(watcher.id);
+        unconfirmed.remove(watcher);
+        hub.release(watcher);
+        if (watcher.created) {
+            writer.write(response.toBuilder().setWatchId(watcher.id).build());
+            hub.markDirty(this);
+        } else {
+            refuse(response.toBuilder());
+        }
+    }
+
+    // ---- responses ----
+
+    void enqueue(Watcher watcher) {
+        if (!watcher.queued) {
+            if (queue.isEmpty()) {
+                hub.markDirty(this);
+            }
+            watcher.queued = true;
+            queue.add(watcher);
+        }
+    }
+
+    /// Sends as much as the client's window allows.
+    void sendPending() {
+        while (!closed && writer.isReady() && hub.hasCapacityFor(this)) {
+            var watcher = queue.poll();
+            if (watcher == null) {
+                if (progressRequested && unconfirmed.isEmpty()) {
+                    respondToProgressRequest();
+                }
+                break;
+            }
+            watcher.queued = false;
+            if (!watcher.ended && watcher.created) {
+                serve(watcher);
+            }
+        }
+        if (closed) {
+            return;
+        }
+        writer.flush();
+        if (requestHandled && writer.isReady()) {
+            requestHandled = false;
+            call.request(1);
+        }
+    }
+
+    private void serve(Watcher watcher) {
+        var source = watcher.source;
+        if (source == null) {
+            hub.place(watcher);
+            return;
+        }
+        var batch = source.batchAt(watcher.position);
+        if (batch != null) {
+            writer.write(batch, watcher);
+            watcher.position = batch.lastRevision() + 1;
+            watcher.reported = batch.lastRevision();
+            if (watcher.position < source.next()) {
+                enqueue(watcher);
+                return;
+            }
+        }
+        watcher.position = Math.max(watcher.position, source.next());
+        if (watcher.progressDue) {
+            watcher.progressDue = false;
+            notifyProgress(watcher);
+        }
+        if (watcher.progressArrived != 0) {
+            watcher.confirmed = Math.max(watcher.confirmed, watcher.progressArrived);
+            watcher.progressArrived = 0;
+            unconfirmed.remove(watcher);
+        }
+    }
+
+    // ---- progress ----
+
+    private void requestProgress() {
+        if (progressRequested) {
+            progressRequestedAgain = true;
+            return;
+        }
+        progressRequested = true;
+        for (var watcher : watchers.values()) {
+            if (watcher.created) {
+                unconfirmed.add(watcher);
+                if (watcher.source != null) {
+                    watcher.source.requestProgress(watcher);
+                }
+            }
+        }
+    }
+
+    boolean awaitsProgress(Watcher watcher) {
+        return unconfirmed.contains(watcher);
+    }
+
+    /// A client applies a response without a watch ID to all its watches and resumes them after that revision. It is
+    /// therefore sent only for a revision that every watcher has reached and none has passed. Otherwise each
+    /// watcher gets a notification of its own.
+    private void respondToProgressRequest() {
+        var active = watchers.values().stream().filter(each -> each.created).toList();
+        long common = active.stream().mapToLong(Watcher::completeRevision).min().orElse(0);
+        if (common > 0
+                && common <= hub.header().getRevision()
+                && active.stream().allMatch(each -> each.reported <= common)) {
+            writer.write(progress(NO_WATCH, common));
+            active.forEach(each -> each.reported = common);
+        } else {
+            active.forEach(this::notifyProgress);
+        }
+        progressRequested = false;
+        if (progressRequestedAgain) {
+            progressRequestedAgain = false;
+            requestProgress();
+            hub.markDirty(this);
+        }
+    }
+
+    /// Sends nothing to a watcher that waits for a future revision.
+    private void notifyProgress(Watcher watcher) {
+        long revision = watcher.completeRevision();
+        if (revision > 0 && revision <= hub.header().getRevision()) {
+            writer.write(progress(watcher.id, revision));
+            watcher.reported = revision;
+        }
+    }
+
+    private WatchResponse progress(long watchId, long revision) {
+        return WatchResponse.newBuilder()
+                .setHeader(hub.header().toBuilder().setRevision(revision))
+                .setWatchId(watchId)
+                .build();
+    }
+
+    // ---- end ----
+
+    void resetIfStalled() {
+        writer.resetIfStalled();
+    }
+
+    void close(Status status) {
+        if (!closed) {
+            release();
+            writer.close(status);
+        }
+    }
+
+    private void release() {
+        closed = true;
+        if (probe != null) {
+            probe.cancel(false);
+        }
+        List.copyOf(watchers.values()).forEach(hub::release);
+        watchers.clear();
+        queue.clear();
+        unconfirmed.clear();
+        hub.forget(this);
+    }
+}

@@ -1,0 +1,333 @@
+package dev.cetera.proxy.grpc.watch;
+
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchProgressRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.client.transport.StreamCall;
+import dev.cetera.proxy.grpc.call.Upstream;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// One watch at a member, its recent events, and the watchers that read them. It has an upstream stream of its own, so
+/// that a progress response concerns exactly this watch. After a connection loss it resumes, on another member if
+/// possible.
+///
+/// Invariant: the buffer holds every matching event in `[from, next)`, and no attached watcher's position is below
+/// `from`. A watcher that falls further behind is detached. Confined to the coalescer's thread.
+final class SharedWatch {
+    /// History that is kept although no watcher needs it, for clients that resume.
+    private static final long HISTORY_BYTES = 64 << 10;
+
+    /// Responses that may wait in the thread's queue.
+    private static final int WINDOW = 4;
+
+    private static final long UNKNOWN = Long.MAX_VALUE;
+    private static final Duration RESUME_DELAY = Duration.ofMillis(100);
+    private static final WatchRequest PROGRESS = WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build();
+
+    /// Makes clients create their watches again, with a fresh token, and so get the member's own verdict.
+    private static final Status NOT_RESUMED =
+            Status.UNAVAILABLE.withDescription("grpcproxy: the member refused to resume a watch");
+
+    final WatchKey key;
+
+    private final WatchCoalescer hub;
+    private final Set<Watcher> watchers = new LinkedHashSet<>();
+
+    /// By last revision.
+    private final TreeMap<Long, EventBatch> buffer = new TreeMap<>();
+
+    /// The watchers that the progress request in flight is for, and those that asked after it was sent.
+    private final Set<Watcher> awaitingProgress = new LinkedHashSet<>();
+    private final Set<Watcher> awaitingNextProgress = new LinkedHashSet<>();
+
+    private long bufferBytes;
+    private long from;
+    private long next;
+
+    /// A lower bound of the attached watchers' positions.
+    private long lowestPosition = UNKNOWN;
+
+    private Attempt attempt;
+
+    /// The header of the latest upstream response; null unless the member has confirmed the watch.
+    private @Nullable ResponseHeader header;
+
+    private boolean closed;
+
+    /// @param start the start revision; 0 for the member's next
+    SharedWatch(WatchCoalescer hub, WatchKey key, long start) {
+        this.hub = hub;
+        this.key = key;
+        this.from = start <= 0 ? UNKNOWN : start;
+        this.next = start;
+        this.attempt = new Attempt(start, null);
+    }
+
+    long next() {
+        return next;
+    }
+
+    boolean covers(Watcher watcher) {
+        return watcher.position >= from;
+    }
+
+    boolean isEstablished() {
+        return header != null;
+    }
+
+    /// Returns the first batch with an event at `position` or later, or null.
+    @Nullable
+    EventBatch batchAt(long position) {
+        var entry = position >= next ? null : buffer.ceilingEntry(position);
+        return entry == null ? null : entry.getValue();
+    }
+
+    void attach(Watcher watcher) {
+        watcher.source = this;
+        watchers.add(watcher);
+        lowestPosition = Math.min(lowestPosition, watcher.position);
+        if (header != null) {
+            watcher.stream.confirm(watcher, hub.header());
+        }
+        if (watcher.stream.awaitsProgress(watcher)) {
+            requestProgress(watcher);
+        }
+    }
+
+    /// Closes the upstream watch after its last watcher.
+    void detach(Watcher watcher) {
+        watcher.source = null;
+        watcher.progressArrived = 0; // it holds only after this buffer's events
+        watchers.remove(watcher);
+        awaitingProgress.remove(watcher);
+        awaitingNextProgress.remove(watcher);
+        if (watchers.isEmpty() && !closed) {
+            closed = true;
+            attempt.call.cancel();
+            hub.closed(this, buffer.values());
+            buffer.clear();
+        }
+    }
+
+    /// Moves the watchers that `other` covers to it. Returns whether those were all.
+    boolean mergeInto(SharedWatch other) {
+        for (var watcher : List.copyOf(watchers)) {
+            if (other.covers(watcher)) {
+                detach(watcher);
+                other.attach(watcher);
+            }
+        }
+        return closed;
+    }
+
+    void requestProgress(Watcher watcher) {
+        awaitingNextProgress.add(watcher);
+        if (awaitingProgress.isEmpty()) {
+            hub.thread.execute(this::startProgressRound); // after the stream's other watchers have asked
+            awaitingProgress.add(watcher);
+        }
+    }
+
+    private void startProgressRound() {
+        awaitingProgress.addAll(awaitingNextProgress);
+        awaitingNextProgress.clear();
+        sendProgressRequest();
+    }
+
+    /// Also called periodically, because etcd drops a request that arrives while its watcher is catching up.
+    void sendProgressRequest() {
+        if (header != null && !closed && !(awaitingProgress.isEmpty() && awaitingNextProgress.isEmpty())) {
+            attempt.call.send(PROGRESS);
+        }
+    }
+
+    /// Drops the oldest batch, and detaches the watchers that have not been sent it.
+    void evictOldest() {
+        var batch = buffer.pollFirstEntry().getValue();
+        bufferBytes -= batch.heapBytes();
+        hub.evicted(batch);
+        from = batch.lastRevision() + 1;
+        if (lowestPosition < from) {
+            lowestPosition = from;
+            watchers.stream().filter(watcher -> !covers(watcher)).toList().forEach(this::detach);
+        }
+    }
+
+    private void receive(WatchResponse response) {
+        hub.observe(response.getHeader());
+        if (response.getCanceled() || (response.getCreated() && response.getWatchId() < 0)) {
+            canceled(response);
+            return;
+        }
+        header = response.getHeader();
+        if (response.getCreated()) {
+            created(response.getHeader());
+        } else if (response.getEventsCount() > 0) {
+            append(response);
+        } else {
+            progress(response);
+        }
+    }
+
+    private void created(ResponseHeader current) {
+        if (from == UNKNOWN && next == 0) {
+            from = current.getRevision() + 1;
+            next = from;
+        }
+        boolean live = true;
+        for (var watcher : watchers) {
+            watcher.stream.confirm(watcher, current);
+            live &= watcher.position > current.getRevision();
+        }
+        sendProgressRequest();
+        if (live) { // otherwise the member has yet to say whether the start revision is compacted
+            hub.merge(this, 0);
+        }
+    }
+
+    private void append(WatchResponse response) {
+        // A resumed watch may start one revision early.
+        var events = response.getEventsList();
+        int seen = 0;
+        while (seen < events.size() && events.get(seen).getKv().getModRevision() < next) {
+            seen++;
+        }
+        if (seen == events.size()) {
+            return;
+        }
+        var batch = new EventBatch(response.getHeader(), events.subList(seen, events.size()), hub.namespace);
+        lowestPosition = UNKNOWN;
+        for (var watcher : watchers) {
+            skipTo(watcher, batch.firstRevision());
+            lowestPosition = Math.min(lowestPosition, watcher.position);
+            watcher.stream.enqueue(watcher);
+        }
+        next = batch.lastRevision() + 1;
+        buffer.put(batch.lastRevision(), batch);
+        bufferBytes += batch.heapBytes();
+        hub.buffered(this, batch, (long) (events.size() - seen) * (watchers.size() - 1));
+        trim();
+        if (!closed) {
+            hub.merge(this, next);
+        }
+    }
+
+    /// Advances a watcher that has everything so far over revisions without events, so that a compaction of those does
+    /// not end it.
+    private void skipTo(Watcher watcher, long revision) {
+        if (watcher.position < revision && batchAt(watcher.position) == null) {
+            watcher.position = revision;
+        }
+    }
+
+    private void trim() {
+        while (bufferBytes > HISTORY_BYTES && !buffer.isEmpty() && buffer.firstKey() < lowestPosition) {
+            evictOldest();
+        }
+        if (bufferBytes > hub.limits.watchBufferBytes() || hub.isOverBudget()) {
+            hub.flush(); // every reading client advances before any is detached
+            while (bufferBytes > hub.limits.watchBufferBytes() && buffer.size() > 1) {
+                evictOldest();
+            }
+            hub.enforceBudget();
+        }
+    }
+
+    private void progress(WatchResponse response) {
+        long revision = response.getHeader().getRevision();
+        if (response.getWatchId() >= 0) {
+            for (var watcher : watchers) {
+                skipTo(watcher, revision + 1);
+                if (watcher.wantsProgress) {
+                    watcher.progressDue = true;
+                    watcher.stream.enqueue(watcher);
+                }
+            }
+            next = Math.max(next, revision + 1);
+            return;
+        }
+        for (var watcher : awaitingProgress) {
+            watcher.progressArrived = revision;
+            watcher.stream.enqueue(watcher);
+        }
+        awaitingProgress.clear();
+        startProgressRound();
+    }
+
+    private void canceled(WatchResponse response) {
+        long compacted = response.getCompactRevision();
+        long start = attempt.start;
+        var affected = List.copyOf(watchers);
+        affected.forEach(this::detach);
+        hub.observe(response.getHeader().toBuilder().setRevision(compacted).build());
+        for (var watcher : affected) {
+            if (response.getCreated() && watcher.created) {
+                watcher.stream.close(NOT_RESUMED);
+            } else if (!watcher.ended && compacted != 0 && watcher.position >= compacted && watcher.position > start) {
+                hub.place(watcher); // only the shared start revision was compacted
+            } else {
+                watcher.stream.end(watcher, response);
+            }
+        }
+    }
+
+    private void failed(Status status) {
+        header = null;
+        if (Upstream.isConnectionLoss(status)) {
+            hub.thread.schedule(this::resume, RESUME_DELAY);
+        } else {
+            List.copyOf(watchers).forEach(watcher -> watcher.stream.close(status));
+        }
+    }
+
+    private void resume() {
+        if (!closed) {
+            attempt = new Attempt(hub.startRevision(next), attempt.call);
+        }
+    }
+
+    /// One upstream stream of the watch.
+    private final class Attempt implements Upstream.StreamObserver<WatchResponse> {
+        private final long start;
+        private final StreamCall<WatchRequest, WatchResponse> call;
+
+        Attempt(long start, @Nullable StreamCall<?, ?> failed) {
+            this.start = start;
+            this.call = hub.upstream.open(
+                    WatchGrpc.getWatchMethod(), key.credentials().settings(), failed, hub.thread, this);
+        }
+
+        @Override
+        public void opened() {
+            call.send(WatchRequest.newBuilder()
+                    .setCreateRequest(key.request(start))
+                    .build());
+            call.request(WINDOW);
+        }
+
+        @Override
+        public void message(WatchResponse response) {
+            if (!closed) {
+                receive(response);
+                call.request(1);
+            }
+        }
+
+        @Override
+        public void closed(Status status) {
+            if (!closed) {
+                failed(status);
+            }
+        }
+    }
+}

@@ -1,0 +1,297 @@
+package dev.cetera.proxy.grpc.watch;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.ResponseHeader;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.metrics.Counter;
+import dev.cetera.metrics.GrpcProxyMetrics;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Namespace;
+import dev.cetera.proxy.grpc.call.ProxyThread;
+import dev.cetera.proxy.grpc.call.Upstream;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the Watch service from as few upstream watches as possible.
+///
+/// A watcher attaches to a [SharedWatch] whose buffer reaches back to its position. If there is none, it gets a new
+/// one, which merges into the others when it has caught up. The same happens to a watcher that fell out of a buffer,
+/// once its client reads again: the member's history takes the place of a queue per watcher.
+///
+/// Confined to its own thread, except for [#startCall] and [#close].
+public final class WatchCoalescer implements ServerCallHandler<InputStream, ByteString>, AutoCloseable {
+    private static final Duration TICK = Duration.ofSeconds(1);
+
+    /// The heap of an upstream watch with its gRPC stream.
+    private static final long SHARED_WATCH_BYTES = 8 << 10;
+
+    final Upstream upstream;
+    final Namespace namespace;
+    final WatchLimits limits;
+    final ProxyThread thread;
+    final int maxRequestBytes;
+    final Counter sentMessages;
+
+    /// Bytes that were given to connections and have not left yet.
+    final AtomicLong unsentBytes = new AtomicLong();
+
+    private final GrpcProxyMetrics metrics;
+    private final Map<WatchKey, Set<SharedWatch>> shared = new HashMap<>();
+    private final Set<ClientStream> streams = new LinkedHashSet<>();
+
+    /// Streams that have something to send.
+    private final SequencedSet<ClientStream> dirty = new LinkedHashSet<>();
+
+    /// Streams that wait for `unsentBytes` to fall below the budget.
+    private final Set<ClientStream> throttled = new LinkedHashSet<>();
+
+    /// All buffered batches, oldest first.
+    private final SequencedMap<EventBatch, SharedWatch> batches = new LinkedHashMap<>();
+
+    /// The header with the highest revision that any member has sent.
+    private ResponseHeader header = ResponseHeader.getDefaultInstance();
+
+    private long bufferBytes;
+    private long watcherBytes;
+    private long watcherCount;
+    private long sharedCount;
+
+    /// @param fatal told of an unexpected exception, after which the proxy must stop
+    public WatchCoalescer(
+            Upstream upstream,
+            Namespace namespace,
+            WatchLimits limits,
+            int maxRequestBytes,
+            GrpcProxyMetrics metrics,
+            Consumer<Throwable> fatal) {
+        this.upstream = upstream;
+        this.namespace = namespace;
+        this.limits = limits;
+        this.maxRequestBytes = maxRequestBytes;
+        this.metrics = metrics;
+        metrics.grpc.register(WatchGrpc.getServiceDescriptor());
+        sentMessages = metrics.grpc.of(WatchGrpc.getWatchMethod()).sent;
+        thread = new ProxyThread("proxy-watch", fatal);
+        thread.execute(this::tick);
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, ByteString> call, Metadata headers) {
+        var stream = new ClientStream(this, call, Credentials.of(headers));
+        call.sendHeaders(new Metadata());
+        thread.execute(() -> streams.add(stream));
+        call.request(1);
+        return stream;
+    }
+
+    @Override
+    public void close() {
+        thread.close();
+    }
+
+    // ---- revisions ----
+
+    ResponseHeader header() {
+        return header;
+    }
+
+    void observe(ResponseHeader seen) {
+        if (seen.getRevision() >= header.getRevision() || seen.getClusterId() != header.getClusterId()) {
+            header = seen;
+        }
+    }
+
+    /// Returns where an upstream watch starts in order to cover `position`: not in the future, where members report no
+    /// progress.
+    long startRevision(long position) {
+        return header.getRevision() == 0 ? position : Math.min(position, header.getRevision());
+    }
+
+    // ---- watchers ----
+
+    /// Reserves memory for a new watcher. Returns false if there is none.
+    boolean admit(Watcher watcher) {
+        if (watcherBytes + SHARED_WATCH_BYTES * sharedCount + watcher.heapBytes() > limits.budgetBytes()) {
+            return false;
+        }
+        watcherBytes += watcher.heapBytes();
+        watcherCount++;
+        publishGauges();
+        return true;
+    }
+
+    void release(Watcher watcher) {
+        watcher.ended = true;
+        watcherBytes -= watcher.heapBytes();
+        watcherCount--;
+        if (watcher.source != null) {
+            watcher.source.detach(watcher);
+        }
+        publishGauges();
+    }
+
+    /// Finds a source for a new watcher. Before it shares one, a member must accept its token and start revision, and
+    /// name the current revision. If the member does not, the watcher gets an upstream watch with its own start
+    /// revision, and thereby the member's own response.
+    ///
+    /// @return the request in flight, if there is one
+    @Nullable
+    Future<?> create(Watcher watcher) {
+        long start = watcher.position;
+        if (start < 0 || (start == 0 && !shared.containsKey(watcher.key))) {
+            open(watcher, start);
+            return null;
+        }
+        var probe = upstream.call(
+                KVGrpc.getTxnMethod(),
+                watcher.key.probe(start <= header.getRevision() ? start : 0),
+                watcher.key.credentials().settings());
+        var _ = probe.whenComplete(
+                (response, _) -> thread.execute(() -> probed(watcher, response == null ? null : response.getHeader())));
+        return probe;
+    }
+
+    private void probed(Watcher watcher, @Nullable ResponseHeader current) {
+        if (watcher.ended) {
+            return;
+        }
+        if (current == null) {
+            open(watcher, watcher.position);
+            return;
+        }
+        observe(current);
+        watcher.startAfter(current);
+        place(watcher);
+    }
+
+    /// Attaches a watcher to the most advanced upstream watch that covers its position, or to a new one.
+    void place(Watcher watcher) {
+        SharedWatch best = null;
+        for (var candidate : shared.getOrDefault(watcher.key, Set.of())) {
+            if (candidate.covers(watcher) && (best == null || candidate.next() > best.next())) {
+                best = candidate;
+            }
+        }
+        if (best == null) {
+            open(watcher, startRevision(watcher.position));
+        } else {
+            best.attach(watcher);
+        }
+    }
+
+    private void open(Watcher watcher, long start) {
+        var watch = new SharedWatch(this, watcher.key, start);
+        shared.computeIfAbsent(watcher.key, _ -> new LinkedHashSet<>()).add(watch);
+        sharedCount++;
+        publishGauges();
+        watch.attach(watcher);
+    }
+
+    /// Moves the watchers of `watch` to the upstream watches with the same key that have reached `revision`.
+    void merge(SharedWatch watch, long revision) {
+        for (var other : shared.getOrDefault(watch.key, Set.of())) {
+            if (other != watch && other.isEstablished() && other.next() >= revision && watch.mergeInto(other)) {
+                return;
+            }
+        }
+    }
+
+    void closed(SharedWatch watch, Collection<EventBatch> buffer) {
+        buffer.forEach(this::evicted);
+        shared.computeIfPresent(watch.key, (_, watches) -> watches.remove(watch) && watches.isEmpty() ? null : watches);
+        sharedCount--;
+        publishGauges();
+    }
+
+    private void publishGauges() {
+        metrics.upstreamWatches.set((double) sharedCount);
+        metrics.watchersCoalescing.set((double) Math.max(0, watcherCount - sharedCount));
+    }
+
+    // ---- buffered events ----
+
+    /// @param savedEvents how many more events the member would have sent without coalescing
+    void buffered(SharedWatch watch, EventBatch batch, long savedEvents) {
+        batches.put(batch, watch);
+        bufferBytes += batch.heapBytes();
+        metrics.watchBufferBytes.set((double) bufferBytes);
+        metrics.eventsCoalescing.add(savedEvents);
+    }
+
+    void evicted(EventBatch batch) {
+        batches.remove(batch);
+        bufferBytes -= batch.heapBytes();
+        metrics.watchBufferBytes.set((double) bufferBytes);
+    }
+
+    boolean isOverBudget() {
+        return bufferBytes > limits.budgetBytes();
+    }
+
+    /// Evicts the oldest batches of all watches, but never the latest.
+    void enforceBudget() {
+        while (isOverBudget() && batches.size() > 1) {
+            batches.firstEntry().getValue().evictOldest();
+        }
+    }
+
+    // ---- streams ----
+
+    /// Has the stream send what it can, after the tasks that are queued now.
+    void markDirty(ClientStream stream) {
+        if (dirty.isEmpty()) {
+            thread.execute(this::flush);
+        }
+        dirty.add(stream);
+    }
+
+    void flush() {
+        while (!dirty.isEmpty()) {
+            dirty.removeFirst().sendPending();
+        }
+    }
+
+    /// Returns whether unsent responses fit their budget. If not, the stream is marked dirty when they do again.
+    boolean hasCapacityFor(ClientStream stream) {
+        if (unsentBytes.get() < limits.budgetBytes()) {
+            return true;
+        }
+        throttled.add(stream);
+        return false;
+    }
+
+    void resumeThrottled() {
+        throttled.forEach(this::markDirty);
+        throttled.clear();
+    }
+
+    void forget(ClientStream stream) {
+        streams.remove(stream);
+        throttled.remove(stream);
+    }
+
+    private void tick() {
+        shared.values().forEach(watches -> watches.forEach(SharedWatch::sendProgressRequest));
+        if (unsentBytes.get() >= limits.budgetBytes()) {
+            List.copyOf(streams).forEach(ClientStream::resetIfStalled);
+        }
+        thread.schedule(this::tick, TICK);
+    }
+}

@@ -1,0 +1,63 @@
+package dev.cetera.proxy.grpc.watch;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest.FilterType;
+import dev.cetera.proxy.grpc.call.Credentials;
+import dev.cetera.proxy.grpc.call.Namespace;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Everything that determines the events of a watch, except its start revision. Watchers with equal keys can share an
+/// upstream watch, which its member keeps authorizing for all of them. Immutable.
+///
+/// @param key including the namespace
+record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<FilterType> filters, boolean prevKv) {
+    /// A member watches this key in place of an empty one.
+    private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
+
+    static WatchKey of(Credentials credentials, WatchCreateRequest request, Namespace namespace) {
+        var key = namespace.prefix().concat(request.getKey());
+        return new WatchKey(
+                credentials,
+                copy(key.isEmpty() ? SMALLEST_KEY : key),
+                copy(namespace.end(request.getRangeEnd())),
+                request.getFiltersList().stream()
+                        .filter(filter -> filter != FilterType.UNRECOGNIZED)
+                        .collect(Collectors.toUnmodifiableSet()),
+                request.getPrevKv());
+    }
+
+    /// A parsed field would retain its whole request.
+    private static ByteString copy(ByteString field) {
+        return ByteString.copyFrom(field.asReadOnlyByteBuffer());
+    }
+
+    int bytes() {
+        return key.size() + end.size();
+    }
+
+    WatchCreateRequest request(long startRevision) {
+        return WatchCreateRequest.newBuilder()
+                .setKey(key)
+                .setRangeEnd(end)
+                .addAllFilters(filters)
+                .setPrevKv(prevKv)
+                .setStartRevision(startRevision)
+                .setProgressNotify(true)
+                .build();
+    }
+
+    /// Returns a request that yields the current revision if the caller may read the range and `revision` is not
+    /// compacted. The range stands in the branch that does not run, so it is authorized but not scanned.
+    TxnRequest probe(long revision) {
+        var range = RangeRequest.newBuilder().setKey(key).setSerializable(true).setCountOnly(true);
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(range.clone().setRevision(revision)))
+                .addFailure(RequestOp.newBuilder().setRequestRange(range.setRangeEnd(end)))
+                .build();
+    }
+}

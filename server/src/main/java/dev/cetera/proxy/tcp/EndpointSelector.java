@@ -1,0 +1,81 @@
+package dev.cetera.proxy.tcp;
+
+import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.proxy.tcp.TcpProxy.Endpoint;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Chooses the endpoint for a connection: among those of the lowest priority, at random by weight (RFC 2782), or in
+/// turn if none has a weight. An endpoint that failed recently is chosen only when no other is left, so that a
+/// restarted single member is reachable at once. Thread-safe.
+final class EndpointSelector {
+    /// The weight of an endpoint with weight 0, relative to one with weight 1, is the inverse of this.
+    private static final long WEIGHT_SCALE = 100;
+
+    private final List<Endpoint> endpoints;
+    private final long retryDelayNanos;
+    private final LongSupplier nanos;
+    private final RandomGenerator random;
+    private final Map<PeerUrl, Long> failedAt = new HashMap<>();
+    private long turn;
+
+    EndpointSelector(List<Endpoint> endpoints, Duration retryDelay, LongSupplier nanos, RandomGenerator random) {
+        this.endpoints = List.copyOf(endpoints);
+        this.retryDelayNanos = retryDelay.toNanos();
+        this.nanos = nanos;
+        this.random = random;
+    }
+
+    /// Returns an endpoint that is not among `tried`, or null if there is none.
+    synchronized @Nullable PeerUrl next(Collection<PeerUrl> tried) {
+        var untried =
+                endpoints.stream().filter(each -> !tried.contains(each.url())).toList();
+        if (untried.isEmpty()) {
+            return null;
+        }
+        var active = untried.stream().filter(each -> isActive(each.url())).toList();
+        var usable = active.isEmpty() ? untried : active;
+        int priority = usable.stream().mapToInt(Endpoint::priority).min().orElseThrow();
+        var candidates =
+                usable.stream().filter(each -> each.priority() == priority).toList();
+        if (candidates.stream().allMatch(each -> each.weight() == 0)) {
+            return candidates.get(Math.floorMod(turn++, candidates.size())).url();
+        }
+        long point = random.nextLong(
+                candidates.stream().mapToLong(EndpointSelector::share).sum());
+        int index = 0;
+        while (point >= share(candidates.get(index))) {
+            point -= share(candidates.get(index++));
+        }
+        return candidates.get(index).url();
+    }
+
+    private static long share(Endpoint endpoint) {
+        return Math.max(1, WEIGHT_SCALE * endpoint.weight());
+    }
+
+    private boolean isActive(PeerUrl url) {
+        var failed = failedAt.get(url);
+        return failed == null || nanos.getAsLong() - failed >= retryDelayNanos;
+    }
+
+    /// Records a failed dial. Returns whether the endpoint was active.
+    synchronized boolean deactivate(PeerUrl url) {
+        boolean wasActive = isActive(url);
+        if (wasActive) {
+            failedAt.put(url, nanos.getAsLong());
+        }
+        return wasActive;
+    }
+
+    /// Records a successful dial. Returns whether the previous one had failed.
+    synchronized boolean activate(PeerUrl url) {
+        return failedAt.remove(url) != null;
+    }
+}

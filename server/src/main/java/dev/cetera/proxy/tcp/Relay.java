@@ -1,0 +1,57 @@
+package dev.cetera.proxy.tcp;
+
+import dev.cetera.net.ConnectionLimit;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+
+/// Copies the bytes of one connection to another, and closes that one when its own ends. It stops reading while the
+/// other connection is not writable. Confined to the event loop that both connections share.
+final class Relay extends ChannelInboundHandlerAdapter {
+    private final Channel other;
+    private boolean used;
+
+    Relay(Channel other) {
+        this.other = other;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+        if (!used) {
+            used = true;
+            ConnectionLimit.asked(ctx.channel());
+        }
+        var _ = other.write(bytes);
+        if (!other.isWritable()) {
+            ctx.channel().config().setAutoRead(false);
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        other.flush();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        if (ctx.channel().isWritable()) {
+            other.config().setAutoRead(true);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        closeAfterWrites(other);
+    }
+
+    static void closeAfterWrites(Channel channel) {
+        var _ = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        var _ = ctx.close(); // a reset by either side is an ordinary end
+    }
+}

@@ -1,0 +1,73 @@
+package dev.cetera.proxy.v2;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import com.google.gson.annotations.SerializedName;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoJson;
+import dev.cetera.peer.client.PeerUrl;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The file `proxy/cluster` of a data directory, in etcd's format: the peer URLs that the proxy saw last. It lets a
+/// restarted proxy find a cluster whose initial members are gone. Writes are atomic. Confined to one thread at a time.
+public final class ClusterFile {
+    private final Path directory;
+    private final Path path;
+
+    private record Content(
+            @SerializedName("PeerURLs") @Nullable List<String> peerUrls) {}
+
+    public ClusterFile(Path dataDir) {
+        directory = dataDir.resolve("proxy");
+        path = directory.resolve("cluster");
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    public boolean exists() {
+        return Files.exists(path);
+    }
+
+    public List<String> read() throws IOException {
+        try {
+            var content = new Gson().fromJson(Files.readString(path), Content.class);
+            var urls = content == null ? null : content.peerUrls();
+            if (urls != null && !urls.contains(null) && PeerUrl.parseAll(urls) != null) {
+                return List.copyOf(urls);
+            }
+            throw damaged(null);
+        } catch (JsonParseException malformed) {
+            throw damaged(malformed);
+        }
+    }
+
+    private IOException damaged(@Nullable Throwable cause) {
+        return new IOException(path + " holds no list of peer URLs; delete it to use the flags again", cause);
+    }
+
+    /// Creates the directory that marks the data directory as a proxy's.
+    void createDirectory() throws IOException {
+        Disk.real().createDirectories(directory);
+    }
+
+    void write(List<String> peerUrls) throws IOException {
+        var json =
+                GoJson.quoteAll(new StringBuilder("{\"PeerURLs\":"), peerUrls).append('}');
+        var temporary = path.resolveSibling("cluster.bak");
+        Files.writeString(
+                temporary,
+                json,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.SYNC);
+        Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    }
+}

@@ -1,0 +1,139 @@
+package dev.cetera.proxy.v2;
+
+import dev.cetera.config.Config;
+import dev.cetera.golang.GoJson;
+import dev.cetera.http.BodyAdmissionHandler;
+import dev.cetera.http.CorsAndHostFilter;
+import dev.cetera.http.HttpRouter;
+import dev.cetera.http.Response;
+import dev.cetera.http.ops.OpsRoutes;
+import dev.cetera.http2.DirectServices;
+import dev.cetera.listener.MuxListener;
+import dev.cetera.metrics.Counter;
+import dev.cetera.metrics.HttpProxyMetrics;
+import dev.cetera.net.ConnectionTimeouts;
+import dev.cetera.net.EventLoops;
+import dev.cetera.net.ListenOptions;
+import dev.cetera.peer.client.Dialer;
+import dev.cetera.peer.client.HttpPeerClient;
+import dev.cetera.peer.client.PeerUrl;
+import dev.cetera.tls.ClientTls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/// A running v2 proxy. It forwards every HTTP request, except those for its own two paths, to a member's client URL.
+/// It does not serve gRPC. Thread-safe.
+public final class HttpProxy implements AutoCloseable {
+    /// What a timeout of 2^63 milliseconds or more is reduced to; Netty counts the dial timeout in an `int`.
+    private static final long MAX_MILLIS = Integer.MAX_VALUE;
+
+    private static final Duration MIN_REFRESH_INTERVAL = Duration.ofMillis(100);
+
+    private final HttpPeerClient peers;
+    private final MuxListener listener;
+    private final Thread refresher;
+
+    /// The TLS of the proxy's own connections.
+    ///
+    /// @param peers for the members' peer URLs
+    /// @param clients for their client URLs
+    public record Outgoing(ClientTls peers, ClientTls clients) {}
+
+    /// Starts to serve, with status 503 until a member has responded.
+    ///
+    /// @param peerUrls where to ask for the members
+    public HttpProxy(
+            EventLoops eventLoops,
+            Config config,
+            List<MuxListener.Address> addresses,
+            Outgoing tls,
+            List<String> peerUrls)
+            throws IOException {
+        var file = new ClusterFile(Path.of(config.dataDir()));
+        var fetcher = new HttpPeerClient(eventLoops, tls.peers(), config.raft().electionMillis(), () -> 0);
+        var refreshInterval = millis(config, "proxy-refresh-interval");
+        var director = new Director(
+                url -> fetcher.members(url).thenApply(cluster -> cluster.members()),
+                peerUrls,
+                file,
+                millis(config, "proxy-failure-wait"),
+                refreshInterval.compareTo(MIN_REFRESH_INTERVAL) < 0 ? MIN_REFRESH_INTERVAL : refreshInterval);
+        var context = new ProxyContext(
+                director,
+                Dialer.withSystemResolver(eventLoops, tls.clients(), millis(config, "proxy-dial-timeout")),
+                config.settings().text("proxy").equals("readonly"),
+                "1.1 cetera-" + UUID.randomUUID(),
+                millis(config, "proxy-read-timeout"),
+                millis(config, "proxy-write-timeout"),
+                eventLoops.clientMemory().requests(),
+                new HttpProxyMetrics());
+        var routes = routes(context);
+        peers = fetcher;
+        listener = MuxListener.forClients(
+                eventLoops,
+                addresses.stream().map(HttpProxy::httpOnly).toList(),
+                config.limits().maxRequestBytes(),
+                config.keepAlive(),
+                new MuxListener.Traffic(new Counter(), new Counter()),
+                () -> {
+                    var handlers = new ArrayList<>(CorsAndHostFilter.guards(config.web()));
+                    handlers.add(new RequestHandler(context, routes.keySet()));
+                    handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
+                    return handlers;
+                },
+                ConnectionTimeouts.DEFAULT);
+        try {
+            file.createDirectory(); // only now, because it decides what every later start is
+            listener.serve(DirectServices.NONE.services(), new HttpRouter(routes));
+        } catch (IOException failed) {
+            listener.close();
+            throw failed;
+        }
+        refresher = Thread.ofPlatform().name("proxy-refresh").daemon().start(director);
+    }
+
+    private static Duration millis(Config config, String flag) {
+        long millis = config.settings().number(flag);
+        return Duration.ofMillis(millis < 0 ? MAX_MILLIS : Math.min(millis, MAX_MILLIS));
+    }
+
+    private static MuxListener.Address httpOnly(MuxListener.Address address) {
+        var options = new ListenOptions(
+                ListenOptions.Serves.HTTP,
+                address.options().reusePort(),
+                address.options().maxStreams());
+        return new MuxListener.Address(address.socket(), address.shown(), address.guard(), options);
+    }
+
+    private static Map<String, HttpRouter.Handler> routes(ProxyContext context) {
+        HttpRouter.Handler endpoints = (request, reply) -> {
+            var urls = context.director().endpoints().stream()
+                    .map(PeerUrl::toString)
+                    .toList();
+            reply.accept(
+                    request.method().equals("GET")
+                            ? Response.json(GoJson.quoteAll(new StringBuilder("{\"endpoints\":"), urls) + "}\n")
+                            : Response.notAllowed("GET"));
+        };
+        return Map.of(
+                "/v2/config/local/proxy", endpoints, "/metrics", OpsRoutes.prometheus(context.metrics().registry));
+    }
+
+    /// The addresses that have a port, in the order of the listen URLs.
+    public List<InetSocketAddress> addresses() {
+        return listener.addresses();
+    }
+
+    @Override
+    public void close() {
+        refresher.interrupt();
+        listener.close();
+        peers.close();
+    }
+}

@@ -1,0 +1,210 @@
+package dev.cetera.embed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.config.CommandLine;
+import dev.cetera.config.Config;
+import dev.cetera.net.EventLoops;
+import dev.cetera.testkit.DnsServer;
+import dev.cetera.tls.AllowedNames;
+import dev.cetera.tls.ClientTls;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TlsPolicy;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.LogManager;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The gateway and the gRPC proxy from their flags, in front of a member that requires client certificates.
+class ProxyProgramTest {
+    private static final String DOMAIN = "cluster.test";
+
+    private static TestAuthority authority;
+    private static TestAuthority.Signed identity;
+    private static RunningMember member;
+
+    @AutoClose
+    private final EventLoops eventLoops = EventLoops.forProxy();
+
+    @BeforeAll
+    static void startMember(@TempDir Path dir) throws Exception {
+        authority = new TestAuthority(dir, "ca");
+        identity = authority.sign("identity", Wish.of("identity", "IP:127.0.0.1", "DNS:localhost", "DNS:" + DOMAIN));
+        member = new RunningMember(
+                dir.resolve("data"),
+                "--unsafe-no-fsync",
+                "--listen-client-urls=https://127.0.0.1:0",
+                "--cert-file=" + identity.certificate(),
+                "--key-file=" + identity.key(),
+                "--trusted-ca-file=" + authority.file(),
+                "--client-cert-auth");
+    }
+
+    @AfterAll
+    static void stopMember() {
+        member.close();
+    }
+
+    private static CommandLine.Outcome.Proxy command(String name, String... flags) {
+        var args = new ArrayList<>(List.of(name, "start", "--listen-addr=127.0.0.1:0"));
+        args.addAll(List.of(flags));
+        return (CommandLine.Outcome.Proxy) CommandLine.read(args, Map.of());
+    }
+
+    private static CommandLine.Outcome.Proxy grpcProxy(String... flags) {
+        var all = new ArrayList<>(List.of(flags));
+        all.addAll(
+                List.of("--cert=" + identity.certificate(), "--key=" + identity.key(), "--cacert=" + authority.file()));
+        return command("grpc-proxy", all.toArray(String[]::new));
+    }
+
+    private static String endpoints() {
+        return "--endpoints=127.0.0.1:" + member.address().getPort();
+    }
+
+    /// Returns the revision of a put.
+    private static long put(InetSocketAddress address, Config.@Nullable Tls tls) throws Exception {
+        var builder = NettyChannelBuilder.forAddress("127.0.0.1", address.getPort());
+        var channel = tls == null
+                ? builder.usePlaintext().build()
+                : builder.sslContext(ClientTls.open(tls, TlsPolicy.DEFAULT, AllowedNames.ANY, "")
+                                .forGrpc())
+                        .build();
+        try {
+            return KVGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(60, TimeUnit.SECONDS)
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("k"))
+                            .build())
+                    .getHeader()
+                    .getRevision();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void theGrpcProxyRequiresATrustedUnrevokedCertificateAndPresentsItsOwn() throws Exception {
+        var revoked = authority.sign("former", Wish.of("revoked"));
+        var command = grpcProxy(
+                endpoints(),
+                "--cert-file=" + identity.certificate(),
+                "--key-file=" + identity.key(),
+                "--trusted-ca-file=" + authority.file(),
+                "--client-crl-file=" + authority.revoke(revoked));
+        try (var proxy = ProxyProgram.grpcProxy(command, eventLoops, _ -> {})) {
+            long before = put(proxy.address(), identity.side(authority.file()));
+            var anonymous = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
+            assertThatThrownBy(() -> put(proxy.address(), anonymous)).isInstanceOf(RuntimeException.class);
+            assertThatThrownBy(() -> put(proxy.address(), revoked.side(authority.file())))
+                    .isInstanceOf(RuntimeException.class);
+            assertThatThrownBy(() -> put(proxy.address(), null)).isInstanceOf(RuntimeException.class);
+            assertThat(put(proxy.address(), identity.side(authority.file()))).isEqualTo(before + 1);
+        }
+    }
+
+    @Test
+    void theGrpcProxyGeneratesItsCertificate(@TempDir Path dir) throws Exception {
+        var command = grpcProxy(endpoints(), "--auto-tls", "--data-dir=" + dir);
+        try (var proxy = ProxyProgram.grpcProxy(command, eventLoops, _ -> {})) {
+            var generated = dir.resolve("fixtures/proxy/cert.pem").toString();
+            assertThat(put(proxy.address(), new Config.Tls("", "", "", generated, "", false, false)))
+                    .isPositive();
+        }
+    }
+
+    @Test
+    void bothFindTheMemberBySrvRecords() throws Exception {
+        try (var dns = new DnsServer()) {
+            dns.add(
+                    "_etcd-client-ssl-prod._tcp." + DOMAIN,
+                    "localhost",
+                    member.address().getPort());
+            String[] srv = {"--discovery-srv=" + DOMAIN, "--discovery-srv-name=prod"};
+            try (var gateway = ProxyProgram.gateway(command("gateway", srv), eventLoops);
+                    var proxy = ProxyProgram.grpcProxy(grpcProxy(srv), eventLoops, _ -> {})) {
+                long first = put(gateway.address(), identity.side(authority.file()));
+                assertThat(put(proxy.address(), null)).isEqualTo(first + 1);
+            }
+        }
+    }
+
+    private List<String> discovered(String domain, String... flags) throws Exception {
+        var all = new ArrayList<>(List.of(flags));
+        all.add("--discovery-srv=" + domain);
+        var settings = command("gateway", all.toArray(String[]::new)).settings();
+        return ProxyEndpoints.of(
+                        settings,
+                        identity.side(authority.file()),
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        eventLoops)
+                .stream()
+                .map(endpoint -> endpoint.address().text())
+                .toList();
+    }
+
+    @Test
+    void cve2020_15136WithACaEverySrvTargetMustProveThatItBelongsToTheDomain() throws Exception {
+        int port = member.address().getPort();
+        try (var dns = new DnsServer()) {
+            dns.add("_etcd-client-ssl._tcp." + DOMAIN, "localhost", port);
+            dns.add("_etcd-client._tcp." + DOMAIN, "localhost", port);
+            dns.add("_etcd-client-ssl._tcp.other.test", "localhost", port);
+
+            assertThat(discovered(DOMAIN)).containsExactly("https://localhost:" + port);
+            assertThat(discovered(DOMAIN, "--insecure-discovery")).hasSize(2);
+            assertThatThrownBy(() -> discovered("other.test")).hasMessageContaining("no SRV target of other.test");
+            assertThatThrownBy(() -> discovered("none.test")).hasMessageContaining("no etcd client SRV records");
+            assertThat(discovered("other.test", endpoints())).containsExactly("127.0.0.1:" + port);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "gateway, 127.0.0.1, 127.0.0.1:PORT, is the proxy's own listen address",
+        "gateway, 0.0.0.0, localhost:PORT, is the proxy's own listen address",
+        "grpc-proxy, 127.0.0.1, http://localhost:PORT, is the proxy's own listen address",
+        "gateway, 127.0.0.1, '', no endpoints found",
+        "grpc-proxy, 127.0.0.1, ftp://localhost:PORT, has a scheme other than",
+        "gateway, 127.0.0.1, MEMBER, bind: address already in use",
+        "grpc-proxy, 127.0.0.1, MEMBER, bind: address already in use"
+    })
+    void cve2020_15114ALoopAndOtherMistakesEndTheProgram(String name, String host, String endpoint, String message)
+            throws Exception {
+        var output = new ByteArrayOutputStream();
+        var stream = new PrintStream(output, true, UTF_8);
+        try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var port = String.valueOf(taken.getLocalPort());
+            var target = endpoint.replace("PORT", port)
+                    .replace("MEMBER", "127.0.0.1:" + member.address().getPort());
+            var args = List.of(name, "start", "--listen-addr=" + host + ":" + port, "--endpoints=" + target);
+            assertThat(new Main(DiskMember::start, stream, stream).run(args, Map.of()))
+                    .isOne();
+        } finally {
+            LogManager.getLogManager().readConfiguration();
+        }
+        assertThat(output.toString(UTF_8)).contains(message);
+    }
+}

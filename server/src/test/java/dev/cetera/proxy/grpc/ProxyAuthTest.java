@@ -1,0 +1,161 @@
+package dev.cetera.proxy.grpc;
+
+import static dev.cetera.proxy.grpc.GrpcProxyTest.get;
+import static dev.cetera.proxy.grpc.GrpcProxyTest.range;
+import static dev.cetera.proxy.grpc.RunningProxy.bytes;
+import static dev.cetera.proxy.grpc.RunningProxy.put;
+import static dev.cetera.proxy.grpc.WatchCoalescingTest.key;
+import static dev.cetera.proxy.grpc.WatchCoalescingTest.stream;
+import static dev.cetera.proxy.grpc.WatchCoalescingTest.subscribe;
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cetera.api.etcdserverpb.AuthUserRevokeRoleRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.embed.RunningMember;
+import io.grpc.Channel;
+import io.grpc.Status;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nothing that the proxy shares crosses from one caller to another.
+class ProxyAuthTest {
+    private static RunningMember member;
+    private static RunningProxy proxy;
+    private static Channel root;
+
+    @BeforeAll
+    static void start(@TempDir Path dir) throws Exception {
+        member = new RunningMember(dir, "--unsafe-no-fsync", "--bcrypt-cost=4", "--initial-cluster-release=latest");
+        proxy = new RunningProxy(member.address());
+        put(proxy.channel(), "secret", "s");
+        addUser(proxy.channel(), "root");
+        var _ = AuthGrpc.newBlockingStub(proxy.channel()).authEnable(AuthEnableRequest.getDefaultInstance());
+        root = login(proxy, "root");
+    }
+
+    @AfterAll
+    static void stop() {
+        proxy.close();
+        member.close();
+    }
+
+    /// The user has a role of its name, which may read the key of that name.
+    private static void addUser(Channel admin, String name) {
+        var auth = AuthGrpc.newBlockingStub(admin);
+        var _ = auth.userAdd(
+                AuthUserAddRequest.newBuilder().setName(name).setPassword("pw").build());
+        var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+        var _ = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                .setUser(name)
+                .setRole(name)
+                .build());
+        var _ = auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
+                .setName(name)
+                .setPerm(Permission.newBuilder().setKey(bytes(name)))
+                .build());
+    }
+
+    private static Channel login(RunningProxy at, String name) {
+        var request =
+                AuthenticateRequest.newBuilder().setName(name).setPassword("pw").build();
+        return RunningProxy.withToken(
+                at.channel(),
+                AuthGrpc.newBlockingStub(at.channel()).authenticate(request).getToken());
+    }
+
+    private static void changePassword(String name) {
+        var _ = AuthGrpc.newBlockingStub(root)
+                .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                        .setName(name)
+                        .setPassword("new")
+                        .build());
+    }
+
+    @Test
+    void aCachedRangeIsServedOnlyToTheCallerThatReadIt() {
+        addUser(root, "reader");
+        var reader = login(proxy, "reader");
+        var secret = range("secret").setSerializable(true);
+        assertThat(get(root, secret)).containsExactly("secret=s");
+        assertThatThrownBy(() -> get(proxy.channel(), secret)).hasMessageContaining("user name is empty");
+        assertThatThrownBy(() -> get(reader, secret)).hasMessageContaining("permission denied");
+    }
+
+    @Test
+    void aRevocationEndsCachedReadsAndWatches() throws Exception {
+        addUser(root, "revoked");
+        var user = login(proxy, "revoked");
+        try (var ofRoot = stream(root);
+                var ofUser = stream(user)) {
+            subscribe(ofRoot, key("revoked"));
+            subscribe(ofUser, key("revoked"));
+            subscribe(ofUser, key("revoked"));
+            var read = range("revoked").setSerializable(true);
+            assertThat(get(user, read)).isEmpty();
+
+            var _ = AuthGrpc.newBlockingStub(root)
+                    .userRevokeRole(AuthUserRevokeRoleRequest.newBuilder()
+                            .setName("revoked")
+                            .setRole("revoked")
+                            .build());
+            assertThatThrownBy(() -> get(user, read)).hasMessageContaining("permission denied");
+            put(root, "revoked", "v");
+            assertThat(ofRoot.next().getEventsCount()).isOne();
+            for (int i = 0; i < 2; i++) {
+                assertThat(ofUser.next().getCancelReason()).contains("permission denied");
+            }
+        }
+    }
+
+    @Test
+    void aWatchIsNotSharedWithACallerWithoutPermissionOrWithATokenThatHasEnded() throws Exception {
+        addUser(root, "ended");
+        var user = login(proxy, "ended");
+        try (var ofRoot = stream(root);
+                var anonymous = stream(proxy.channel());
+                var ofUser = stream(user)) {
+            subscribe(ofRoot, key("secret"));
+            assertThat(subscribe(anonymous, key("secret")).getCancelReason()).contains("user name is empty");
+            assertThat(subscribe(ofUser, key("secret")).getCancelReason()).contains("permission denied");
+
+            assertThat(subscribe(ofUser, key("ended")).getCanceled()).isFalse();
+            changePassword("ended");
+            var refusal = subscribe(ofUser, key("ended"));
+            assertThat(refusal.getWatchId()).isEqualTo(-1);
+            assertThat(refusal.getCancelReason()).contains("invalid auth token");
+        }
+    }
+
+    @Test
+    void aWatchThatCannotResumeWithItsTokenEndsItsStreamSoThatTheClientLogsInAgain() throws Exception {
+        addUser(root, "resumed");
+        try (var link = new Link(member.address());
+                var distant = new RunningProxy(link.address());
+                var watch = stream(login(distant, "resumed"))) {
+            subscribe(watch, key("resumed"));
+            link.cut();
+            changePassword("resumed");
+            link.restore();
+            assertThat(watch.awaitEnd().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        }
+    }
+
+    @Test
+    void aProxyWithoutAnIdentityIsHealthy() {
+        await("health", Duration.ofSeconds(60), () -> GrpcProxyTest.health(proxy) == 200);
+    }
+}

@@ -1,0 +1,106 @@
+package dev.cetera.proxy.tcp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.net.EventLoops;
+import dev.cetera.peer.client.PeerUrl;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class TcpProxyTest {
+    /// No outgoing connection takes a port of this address between two uses.
+    private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.78");
+
+    private static final int TIMEOUT_MILLIS = 60_000;
+
+    @AutoClose
+    private final EventLoops eventLoops = EventLoops.forProxy();
+
+    private TcpProxy gateway(int... ports) throws IOException {
+        var endpoints = IntStream.of(ports)
+                .mapToObj(port -> new TcpProxy.Endpoint(new PeerUrl("http", LOOPBACK.getHostAddress(), port), 0, 0))
+                .toList();
+        return new TcpProxy(eventLoops, new InetSocketAddress(LOOPBACK, 0), endpoints, Duration.ofHours(1));
+    }
+
+    private static ServerSocket listen() throws IOException {
+        var server = new ServerSocket(0, 10, LOOPBACK);
+        server.setSoTimeout(TIMEOUT_MILLIS);
+        return server;
+    }
+
+    /// Holds a port on which connections are refused.
+    private static Socket refusing() throws IOException {
+        var socket = new Socket();
+        socket.bind(new InetSocketAddress(LOOPBACK, 0));
+        return socket;
+    }
+
+    private static Socket connect(TcpProxy gateway) throws IOException {
+        var socket = new Socket(LOOPBACK, gateway.address().getPort());
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        return socket;
+    }
+
+    @Test
+    void everyByteArrivesBeforeTheEndAlthoughTheFirstEndpointIsDown() throws Exception {
+        var data = new byte[20 << 20];
+        new Random(1).nextBytes(data);
+        try (var down = refusing();
+                var member = listen();
+                var gateway = gateway(down.getLocalPort(), member.getLocalPort());
+                var client = connect(gateway);
+                var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            client.getOutputStream().write(7);
+            var served = threads.submit(() -> {
+                try (var accepted = member.accept()) {
+                    int request = accepted.getInputStream().read();
+                    accepted.getOutputStream().write(data);
+                    return request;
+                }
+            });
+            assertThat(client.getInputStream().readAllBytes()).isEqualTo(data);
+            assertThat(served.get()).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void theBytesOfAClientThatClosesAtOnceAreDelivered() throws Exception {
+        try (var member = listen();
+                var gateway = gateway(member.getLocalPort())) {
+            try (var client = connect(gateway)) {
+                client.getOutputStream().write(new byte[] {1, 2, 3});
+            }
+            try (var accepted = member.accept()) {
+                assertThat(accepted.getInputStream().readAllBytes()).containsExactly(1, 2, 3);
+            }
+        }
+    }
+
+    @Test
+    void aRestartedSingleMemberIsReachableBeforeTheRetryDelayHasPassed() throws Exception {
+        var down = refusing();
+        int port = down.getLocalPort();
+        try (var gateway = gateway(port)) {
+            try (down;
+                    var refused = connect(gateway)) {
+                assertThat(refused.getInputStream().read()).isEqualTo(-1);
+            }
+            try (var member = new ServerSocket(port, 10, LOOPBACK);
+                    var client = connect(gateway);
+                    var accepted = member.accept()) {
+                accepted.getOutputStream().write(5);
+                assertThat(client.getInputStream().read()).isEqualTo(5);
+            }
+        }
+    }
+}
