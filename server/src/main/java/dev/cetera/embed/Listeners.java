@@ -192,6 +192,10 @@ final class Listeners {
 
     /// Of an address for those who measure.
     MuxListener.Address measuring(Url url) throws IOException {
+        if (url.isSecure() && clients.isEmpty()) {
+            throw new IOException(
+                    "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
+        }
         return address(
                 url,
                 url.isSecure()

@@ -160,6 +160,14 @@ final class TlsSettingsTest {
     }
 
     @Test
+    void aSecureMetricsUrlWithoutACertificateNamesTheFlags() {
+        var config = Config.ofFlags("--listen-metrics-urls=https://127.0.0.1:0");
+        var url = config.addresses().listenMetrics().getFirst();
+        assertThatThrownBy(() -> new Listeners(config, EVENT_LOOPS, () -> isNewRelease).measuring(url))
+                .hasMessageContaining("(--cert-file, --key-file) must be provided for metrics");
+    }
+
+    @Test
     void aCertificateMustBeValidForAnAllowedHostname() throws IOException {
         var allowed = "-cert-allowed-hostname=a.depot.test,10.0.0.1";
         for (var port : List.of(clientPort("--client" + allowed), peerPort("--peer" + allowed))) {
