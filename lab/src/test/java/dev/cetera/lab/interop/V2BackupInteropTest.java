@@ -1,0 +1,116 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.interop.CommandLines.Result;
+import dev.cetera.testkit.Evidence;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Backs up v2 data with `backup` and restores it with `--force-new-cluster`, as the upgrade guide of 3.3 prescribes.
+@Tag("interop")
+class V2BackupInteropTest {
+    private static final Map<String, String> V2 = Map.of("ETCDCTL_API", "2");
+    private static final String EVERYTHING = "-o json ls -r --sort /";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private static Program program(String name) {
+        return name.equals("cetera") ? Program.underTest() : Program.etcd("3.3");
+    }
+
+    private String ctl(Member member, String words) {
+        var result = new CommandLines(member.endpoint(), evidence.directory())
+                .ceteractl(V2, Line.of("--timeout=1m --total-timeout=1m " + words));
+        assertThat(result.code()).as("%s: %s", words, result).isZero();
+        return result.out();
+    }
+
+    private static String backup(Member source, Member restored) {
+        return "backup --data-dir " + source.dataDir() + " --backup-dir " + restored.dataDir();
+    }
+
+    @ParameterizedTest(name = "{0} to {1}, snapshot count {2}, with v3: {3}")
+    @CsvSource({
+        "cetera, cetera, 100000, false",
+        "cetera, etcd, 4, false",
+        "etcd, cetera, 4, true",
+        "cetera, etcd, 100000, true"
+    })
+    void aBackupKeepsKeysAndIndexes(String from, String to, int snapshotCount, boolean withV3) throws Exception {
+        try (var source = Member.in(evidence.directory(), "source");
+                var restored = Member.in(evidence.directory(), "restored")) {
+            source.start(program(from), "--snapshot-count=" + snapshotCount);
+            ctl(source, "mkdir /empty");
+            ctl(
+                    source,
+                    "rm " + ctl(source, "-o extended mk --in-order /queue done").split("\\s", -1)[1]);
+            ctl(source, "mk --in-order /queue waiting");
+            var index = ctl(source, "-o extended set /swapped old").split("\\s", -1)[5];
+            ctl(source, "set /swapped new --swap-with-index " + index);
+            try (var client = Client.connect(source.endpoint())) {
+                client.kv().put("v3", "value");
+            }
+            ctl(source, "set /last acknowledged");
+            var expected = ctl(source, EVERYTHING);
+            if (withV3) {
+                source.kill();
+            }
+            ctl(source, backup(source, restored) + (withV3 ? " --with-v3" : ""));
+            if (!withV3) {
+                source.kill();
+            }
+
+            restored.start(program(to), "--force-new-cluster");
+            assertThat(ctl(restored, EVERYTHING)).isEqualTo(expected);
+            try (var client = Client.connect(restored.endpoint())) {
+                assertThat(client.kv().get("v3").count()).isEqualTo(withV3 ? 1 : 0);
+                assertThat(client.kv().put("more", "value").header().revision()).isEqualTo(withV3 ? 3 : 2);
+            }
+            assertWritableAndAlone(restored, program(to));
+        }
+    }
+
+    @Test
+    void ceteraRestoresABackupOfEtcdctl() throws Exception {
+        try (var source = Member.in(evidence.directory(), "source").start(program("etcd"));
+                var restored = Member.in(evidence.directory(), "restored")) {
+            ctl(source, "set /key value");
+            var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
+            assertThat(new CommandLines(source.endpoint(), evidence.directory())
+                            .process(etcdctl, V2, Line.of(backup(source, restored))))
+                    .extracting(Result::code)
+                    .isEqualTo(0);
+            source.kill();
+
+            restored.start(program("cetera"), "--force-new-cluster");
+            assertThat(ctl(restored, "get /key")).isEqualTo("value\n");
+            assertWritableAndAlone(restored, program("cetera"));
+        }
+    }
+
+    /// The remaining steps of a restore: set the peer URL, and restart without the flag.
+    private void assertWritableAndAlone(Member restored, Program program) throws Exception {
+        var id = ctl(restored, "member list").replaceFirst("(?s):.*", "");
+        ctl(restored, "member update " + id + " " + restored.peerUrl());
+        ctl(restored, "set /after restore");
+        restored.kill();
+        restored.start(program);
+        assertThat(ctl(restored, "get -q /after")).isEqualTo("restore\n");
+        assertThat(ctl(restored, "member list"))
+                .isEqualTo(id + ": name=restored peerURLs=" + restored.peerUrl() + " clientURLs=" + restored.endpoint()
+                        + " isLeader=true\n");
+        restored.kill();
+    }
+}
