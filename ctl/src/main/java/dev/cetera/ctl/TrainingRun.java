@@ -3,7 +3,6 @@ package dev.cetera.ctl;
 import dev.cetera.ctl.session.Terminal;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +32,7 @@ final class TrainingRun {
             "alarm list",
             "snapshot save snapshot.db",
             "snapshot status snapshot.db -w table");
+    private static final List<String> V2_COMMANDS = List.of("set key value", "ls -r", "rm key", "cluster-health");
     private static final String TXN = """
             value("key") = "value"
 
@@ -47,18 +47,24 @@ final class TrainingRun {
     static void main(String[] arguments) {
         var endpoint = "--endpoints=" + arguments[0];
         for (var command : COMMANDS) {
-            var line = new ArrayList<>(List.of(command.split(" ")));
-            line.add(endpoint);
-            if (new Ctl(terminal()).run(line) != 0) {
-                System.err.println("failed: " + command);
-                Runtime.getRuntime().halt(1);
-            }
+            run("3", command + " " + endpoint);
+        }
+        for (var command : V2_COMMANDS) {
+            run("2", endpoint + " --timeout=1m --total-timeout=1m " + command);
         }
         Main.main(new String[] {"get", "key", endpoint});
     }
 
-    private static Terminal terminal() {
+    private static void run(String api, String line) {
+        if (new Ctl(terminal(api)).run(List.of(line.split(" "))) != 0) {
+            System.err.println("failed: " + line);
+            Runtime.getRuntime().halt(1);
+        }
+    }
+
+    private static Terminal terminal(String api) {
         InputStream typed = new java.io.ByteArrayInputStream(TXN.getBytes(StandardCharsets.UTF_8));
-        return new Terminal(typed, System.out, System.err, Map.of(), Optional::empty, _ -> {}, () -> 80);
+        return new Terminal(
+                typed, System.out, System.err, Map.of("ETCDCTL_API", api), Optional::empty, _ -> {}, () -> 80);
     }
 }
