@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.Members;
 import dev.cetera.disk.Disk;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.mvcc.Outcome;
@@ -16,6 +18,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
@@ -163,6 +166,23 @@ class OfflineTest {
         try (var backend = Backend.open(Disk.real(), database)) {
             assertThat(backend.consistentIndex()).isEqualTo(4);
         }
+    }
+
+    @Test
+    void theOnlyVotersLastWriteIsMigratedThoughItsCommitWasNotRecorded() throws IOException {
+        var self = Members.add(0, Member.of(1, List.of("http://127.0.0.1:2380"), "m"));
+        Files.createDirectories(snap("m"));
+        try (var log = Wal.create(Disk.real(), snap("m").resolveSibling("wal"), new Wal.Metadata(1, 2))) {
+            log.append(
+                    new HardState(1, 1, 1),
+                    List.of(
+                            new Entry(1, 1, EntryType.CONF_CHANGE, RaftCodec.encode(self)),
+                            new Entry(1, 2, EntryType.NORMAL, set("/acknowledged", "1"))));
+        }
+
+        assertThat(CommandResult.line("migrate", "--data-dir", path("m")).code())
+                .isZero();
+        assertThat(pairs(snap("m").resolve("db"))).containsExactly("/acknowledged=1 @ 2, 2");
     }
 
     @Test

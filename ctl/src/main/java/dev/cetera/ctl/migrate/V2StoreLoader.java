@@ -51,7 +51,12 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
             }
             var replay = log.replay();
             for (var entry : replay.entries()) {
-                if (entry.index() > replay.hardState().commit()) {
+                // The commit index is written late, but what the only voter has in its log is committed.
+                if (entry.index() > replay.hardState().commit()
+                        && !members.now()
+                                .confState()
+                                .voters()
+                                .equals(List.of(replay.metadata().nodeId()))) {
                     break;
                 }
                 if (apply(entry, store, members, unixNanos)) {
