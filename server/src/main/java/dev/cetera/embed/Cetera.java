@@ -166,7 +166,8 @@ public final class Cetera implements AutoCloseable {
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
         describe();
-        var running = factory.start(config, metrics, new NodeFactory.PeerAccess(messages, questions, release), fatal);
+        var access = new NodeFactory.PeerAccess(messages, questions, release, () -> listen(client));
+        var running = factory.start(config, metrics, access, fatal);
         member = running;
         var node = running.node();
         questions.identifyAs(node.memberId());
@@ -198,6 +199,14 @@ public final class Cetera implements AutoCloseable {
                         fatal.accept(cause);
                     }
                 });
+    }
+
+    private static void listen(MuxListener port) {
+        try {
+            port.listen();
+        } catch (BindFailure _) {
+            // Serving tries again, and reports the failure.
+        }
     }
 
     /// The member cannot go on. Whoever is told may wait until it is closed, and that waits for the member's

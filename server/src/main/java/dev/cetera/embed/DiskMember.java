@@ -79,6 +79,7 @@ final class DiskMember implements NodeFactory.Running {
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withMeters(counting)
+                .withBeforePublished(peerAccess.acceptClients())
                 .withRemoved(() -> end.accept(new RemovedException()));
         var settings = memberConfig(config);
         var reclaimer = new Reclaimer(

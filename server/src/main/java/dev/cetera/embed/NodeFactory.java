@@ -17,7 +17,9 @@ import java.util.function.Consumer;
 @FunctionalInterface
 interface NodeFactory {
     /// A member's means of reaching its peers, and the release that it presents to them.
-    record PeerAccess(RaftTransport link, PeerClient peers, PresentedRelease release) {}
+    ///
+    /// @param acceptClients makes the client ports accept connections and hold them until the member serves
+    record PeerAccess(RaftTransport link, PeerClient peers, PresentedRelease release, Runnable acceptClients) {}
 
     /// A member that has been started.
     interface Running {

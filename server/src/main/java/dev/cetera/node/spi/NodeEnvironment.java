@@ -31,6 +31,7 @@ public final class NodeEnvironment {
     private UnaryOperator<String> resolve = url -> url;
     private Executor reading = Runnable::run;
     private Runnable continueSoon = () -> {};
+    private Runnable beforePublished = () -> {};
     private Runnable published = () -> {};
     private Runnable removed = () -> {};
 
@@ -67,6 +68,7 @@ public final class NodeEnvironment {
         other.resolve = resolve;
         other.reading = reading;
         other.continueSoon = continueSoon;
+        other.beforePublished = beforePublished;
         other.published = published;
         other.removed = removed;
         change.accept(other);
@@ -124,6 +126,11 @@ public final class NodeEnvironment {
     /// Sets the hook that schedules the next [dev.cetera.node.engine.Engine#compactMore] after a pause.
     public NodeEnvironment withContinueSoon(Runnable asked) {
         return with(other -> other.continueSoon = asked);
+    }
+
+    /// Sets the callback that runs once, just before the publication is logged. Tools connect when they see that line.
+    public NodeEnvironment withBeforePublished(Runnable callback) {
+        return with(other -> other.beforePublished = callback);
     }
 
     /// Sets the callback that runs once, when this member's attributes are published and it may serve clients.
@@ -195,6 +202,10 @@ public final class NodeEnvironment {
 
     public Runnable continueSoon() {
         return continueSoon;
+    }
+
+    public Runnable beforePublished() {
+        return beforePublished;
     }
 
     public Runnable published() {

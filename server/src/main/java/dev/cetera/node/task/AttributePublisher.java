@@ -39,6 +39,7 @@ final class AttributePublisher {
     private final Proposer proposer;
     private final Consumer<Callback<Long>> linearize;
     private final PresentedRelease release;
+    private final Runnable beforePublished;
     private final Runnable published;
     private final RetryGuard retryGuard = new RetryGuard();
 
@@ -64,6 +65,7 @@ final class AttributePublisher {
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
             PresentedRelease release,
+            Runnable beforePublished,
             Runnable published) {
         this.config = config;
         this.memberId = memberId;
@@ -74,6 +76,7 @@ final class AttributePublisher {
         this.proposer = proposer;
         this.linearize = linearize;
         this.release = release;
+        this.beforePublished = beforePublished;
         this.published = published;
     }
 
@@ -154,6 +157,7 @@ final class AttributePublisher {
             known = true;
             caughtUp = true;
             followCluster();
+            beforePublished.run();
             logPublished();
             PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));
             published.run();

@@ -74,6 +74,7 @@ public final class BackgroundTasks {
                 proposer,
                 linearize,
                 around.release(),
+                around.beforePublished(),
                 around.published());
         this.versions = new VersionMonitor(
                 memberId,
