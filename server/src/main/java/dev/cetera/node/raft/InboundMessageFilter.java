@@ -208,7 +208,8 @@ public final class InboundMessageFilter {
                 propose.payloads().stream()
                         .mapToLong(payload -> payload.data().length + ENTRY_BYTES)
                         .sum();
-            case Message.InstallSnapshot install -> install.snapshot().data().length;
+            // Snapshots are bounded by number. A large v2 store would otherwise be refused whenever a heartbeat waits.
+            case Message.InstallSnapshot _ -> ENTRY_BYTES;
             default -> ENTRY_BYTES;
         };
     }

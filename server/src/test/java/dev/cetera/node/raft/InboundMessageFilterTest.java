@@ -7,6 +7,8 @@ import dev.cetera.node.spi.NodeLimits;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.wal.Wal;
 import java.util.List;
 import java.util.Set;
@@ -52,6 +54,14 @@ class InboundMessageFilterTest {
         inboundFilter.release(proposal());
         assertThat(inboundFilter.admit(heartbeat(2))).isFalse();
         assertThat(inboundFilter.admit(proposal())).isTrue();
+    }
+
+    @Test
+    void aSnapshotWithALargeV2StoreIsAdmittedBesideOtherMessages() {
+        var snapshot = new Snapshot(SnapshotMeta.NONE, new byte[(int) NodeLimits.MAX_INBOUND_BYTES + 1]);
+        assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
+        assertThat(inboundFilter.admit(new Message.InstallSnapshot(1, 2, 1, snapshot)))
+                .isTrue();
     }
 
     @Test
