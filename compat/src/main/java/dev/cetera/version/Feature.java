@@ -173,6 +173,12 @@ public enum Feature {
     /// `--enable-v2` is on by default.
     V2_API_BY_DEFAULT(before("3.4.0")),
 
+    /// A member warns at startup about v2 keys, users and roles.
+    V2_CONTENT_WARNING(since("3.5.0")),
+
+    /// A member refuses to start with v2 keys, users or roles, even without `--v2-deprecation`.
+    V2_CONTENT_REFUSED(since("3.6.0").and(before("3.7.0"))),
+
     /// The gateway serves `/v3beta` as `/v3`, and its errors have the field order of etcd's own builds.
     GATEWAY_V3(since("3.4.0")),
 

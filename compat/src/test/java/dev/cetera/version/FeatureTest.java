@@ -22,6 +22,8 @@ class FeatureTest {
             Map.entry(Feature.SAVED_TO_DISK_MESSAGE, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.V2_API, "+3.3.27 +3.5.33 -3.6.0 -3.7.1"),
             Map.entry(Feature.V2_API_BY_DEFAULT, "+3.3.27 -3.4.0 -3.7.1"),
+            Map.entry(Feature.V2_CONTENT_WARNING, "-3.4.45 +3.5.0 +3.7.1"),
+            Map.entry(Feature.V2_CONTENT_REFUSED, "-3.5.33 +3.6.0 -3.7.0"),
             Map.entry(Feature.LEARNERS, "-3.3.0 +3.4.0 +3.7.0"),
             Map.entry(Feature.UNCHECKED_LEASE_KEYS, "-3.0.0 -3.1.0 +3.2.0 -3.3.0"),
             Map.entry(Feature.UPDATE_REPLACES_LEARNER_MARK, "-3.3.0 +3.4.0 -3.5.0"),

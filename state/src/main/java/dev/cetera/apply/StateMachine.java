@@ -248,11 +248,6 @@ public final class StateMachine {
         return legacy.save();
     }
 
-    /// Whether the v2 store holds keys of the v2 API. Applier only.
-    public boolean hasLegacyKeys() {
-        return legacy.hasUserKeys();
-    }
-
     /// Whether keys of the v2 API have come to their end: they go when a leader says so, by [V2Store#sync].
     public boolean haveLegacyKeysEnded(long nowUnixNanos) {
         return legacy.hasEnded(nowUnixNanos);

@@ -49,7 +49,7 @@ public final class V2Api {
     /// @param certificatesNameUsers whether `--client-cert-auth` is set
     public V2Api(Node node, Settings settings, boolean certificatesNameUsers, V2Metrics metrics, TimeSource time) {
         this.node = node;
-        this.enabled = settings.bool(FLAG);
+        this.enabled = settings.bool(FLAG) && settings.text("v2-deprecation").equals("not-yet");
         this.explicit = settings.isSet(FLAG);
         this.certificatesNameUsers = certificatesNameUsers;
         var authKeys = new AuthKeys(node);

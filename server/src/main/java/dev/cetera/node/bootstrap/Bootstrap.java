@@ -113,8 +113,9 @@ public final class Bootstrap {
         var bootstrap = new Bootstrap(disk, config, watchers, environment);
         boolean booted = false;
         try {
+            var v2Deprecation = new V2Deprecation(config.settings());
             bootstrap.prepareDirectories();
-            var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart() : bootstrap.begin();
+            var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart(v2Deprecation) : bootstrap.begin();
             booted = true;
             return member;
         } finally {
@@ -248,7 +249,7 @@ public final class Bootstrap {
         }
     }
 
-    private Result restart() throws IOException {
+    private Result restart(V2Deprecation v2Deprecation) throws IOException {
         var valid = new HashSet<>(Wal.validSnapshots(disk, config.logDir()));
         var snapshot = snapshots.newest(meta -> valid.contains(new Wal.SnapshotMark(meta.index(), meta.term())));
         var legacy = new V2Store();
@@ -280,10 +281,12 @@ public final class Bootstrap {
             recovered = writeFirstEntries(wal, beginningOf(replay.metadata()));
         }
         var machine = machine(backend, legacy, members);
+        boolean hasV2Content = legacy.hasUserKeys();
         recovered = loadBackendMembership(recovered, machine.machine());
         around.release()
                 .set(new StartRelease(disk, config)
                         .ofRestart(memberId, members.now().version(), recovered.entries(), backend));
+        v2Deprecation.check(around.release().get(), snapshot, hasV2Content, recovered);
         if (isLeftBehind(memberId, recovered, machine.machine())) {
             recovered = goOnBehind(wal, recovered, machine.machine());
         }

@@ -1,0 +1,74 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.config.Settings;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.logs.Log;
+import dev.cetera.node.StartException;
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.RecoveredState;
+import dev.cetera.raft.Snapshot;
+import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// Enforces `--v2-deprecation` at startup. Release 3.6 enforces `write-only` whatever the flag says, because its next
+/// snapshot would silently drop the v2 keys.
+///
+/// Unlike etcd, this refuses only content that still exists after the WAL is replayed. Deleted keys and past reads
+/// would otherwise block a member that can no longer take the snapshot that covers them. Immutable.
+final class V2Deprecation {
+    private static final Log LOG = Log.of("etcdserver");
+    private static final String NOT_YET = "not-yet";
+    private static final String SKIP_CHECK = "write-only-skip-check";
+
+    private final String flag;
+
+    /// @throws StartException if the settings contradict each other
+    V2Deprecation(Settings settings) throws StartException {
+        flag = settings.text("v2-deprecation");
+        if (!flag.equals(NOT_YET) && settings.isSet("enable-v2") && settings.bool("enable-v2")) {
+            throw new StartException("--enable-v2 and --v2-deprecation=" + flag + " are mutually exclusive");
+        }
+    }
+
+    /// @param inSnapshot whether the snapshot's v2 store has keys, users or roles
+    /// @throws StartException if the stage forbids the member's v2 content
+    void check(Version release, @Nullable Snapshot snapshot, boolean inSnapshot, RecoveredState log)
+            throws IOException {
+        boolean enforced = Feature.V2_CONTENT_REFUSED.in(release);
+        if (!enforced && flag.equals(NOT_YET)) {
+            if (inSnapshot && Feature.V2_CONTENT_WARNING.in(release)) {
+                LOG.warning("detected custom v2store content. Etcd v3.5 is the last version allowing to access it"
+                        + " using API v2. Please remove the content.");
+            }
+            return;
+        }
+        if (!(inSnapshot || enforced) || !remainsAfterReplay(snapshot, log)) {
+            return;
+        }
+        if (flag.equals(SKIP_CHECK)) {
+            LOG.warning("WARNING: --v2-deprecation=write-only-skip-check is enabled; v2 content detected, but"
+                    + " validation check is being bypassed");
+            return;
+        }
+        throw new StartException("detected disallowed " + (inSnapshot ? "custom content in v2store" : "v2 WAL")
+                + " for stage --v2-deprecation=" + (enforced ? "write-only" : flag));
+    }
+
+    private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState log) throws IOException {
+        var store = new V2Store();
+        if (snapshot != null) {
+            store.recover(snapshot.data());
+        }
+        for (var entry : log.entries()) {
+            if (entry.type() == EntryType.NORMAL
+                    && entry.index() <= log.hardState().commit()
+                    && EntryPayload.decode(entry.data()) instanceof EntryPayload.V2(var request)) {
+                var _ = store.apply(request, 0);
+            }
+        }
+        return store.hasUserKeys();
+    }
+}
