@@ -30,6 +30,7 @@ final class Targets {
         ALL.put("client-http", HttpTargets::client);
         ALL.put("peer-http", HttpTargets::peer);
         ALL.put("gateway-json", GatewayTargets::json);
+        ALL.put("v2-form", V2Targets::form);
         ALL.put("flags", FlagTargets::flags);
         ALL.put("config-file", FlagTargets::file);
     }

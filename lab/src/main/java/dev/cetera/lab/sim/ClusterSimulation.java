@@ -209,8 +209,10 @@ public final class ClusterSimulation {
         if (random.nextInt(ONCE_COMPACTED) == 0) {
             compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
-        if (random.nextInt(ONCE_LEGACY) == 0 && !Feature.BACKEND_MEMBERSHIP.in(release)) {
-            new V2Clients(eventQueue, trace, child(), hosts).askUntil(end);
+        V2Clients v2Clients = null;
+        if (random.nextInt(ONCE_LEGACY) == 0 && Feature.V2_API.in(release)) {
+            v2Clients = new V2Clients(eventQueue, trace, child(), hosts);
+            v2Clients.askUntil(end);
         }
         if (downgrades) {
             eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
@@ -222,6 +224,9 @@ public final class ClusterSimulation {
         int ending = random.nextInt(ONCE_CALM);
         finalChecks.pass(ending == 0 ? CALM : 0);
         finalChecks.members().forEach(network::checkAddresses);
+        if (v2Clients != null) {
+            v2Clients.finish();
+        }
         if (ending == 1) {
             watchAuthProbes.watchNothing();
             new QuiescentScenarios(finalChecks, network, new Operators(simEndpoints, eventQueue, trace), eventQueue)

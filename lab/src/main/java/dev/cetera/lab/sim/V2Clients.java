@@ -1,17 +1,25 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.node.Callback;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message;
+import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
+import dev.cetera.v2.V2Watcher;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/// Simulates v2 API clients. Only etcd members serve that API, but they forward its requests to the leader and all
-/// members apply them. The clients put files with short TTLs and delete directories recursively. Although each member
-/// has its own clock, all must have the same tree after the same entry. Confined to the simulation thread.
+/// Simulates v2 API clients at random members: sets with short TTLs, creates, compare-and-swaps, recursive deletes and
+/// quorum reads. One more client watches all keys, and resumes at another member when its watch ends. [V2Checker]
+/// judges the responses by the watched events. Confined to the simulation thread.
 final class V2Clients {
     private static final int PAUSE_MILLIS = 600;
+    private static final int MOST_AT_ONCE = 3;
     private static final int MOST_TTL_MILLIS = 3_000;
     private static final int DIRECTORIES = 3;
     private static final int FILES = 4;
@@ -20,6 +28,11 @@ final class V2Clients {
     private final Trace trace;
     private final Random random;
     private final List<Host> hosts;
+    private final V2Checker checker = new V2Checker();
+    private @Nullable Watch watch;
+    private int values;
+
+    private record Watch(Host host, int life, V2Watcher watcher) {}
 
     /// @param hosts all there are, also later
     V2Clients(EventQueue eventQueue, Trace trace, Random random, List<Host> hosts) {
@@ -29,34 +42,119 @@ final class V2Clients {
         this.hosts = hosts;
     }
 
-    /// Asks for one thing after the other.
+    /// Sends requests at random intervals.
     ///
     /// @param end in true time
     void askUntil(long end) {
         eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
-            if (eventQueue.now() < end) {
-                hosts.stream()
-                        .filter(Host::leads)
-                        .findFirst()
-                        .ifPresent(leader -> leader.soon(leader.life(), 0, () -> ask(leader)));
-                askUntil(end);
+            if (eventQueue.now() >= end) {
+                return;
             }
+            var serving = hosts.stream().filter(V2Clients::serves).toList();
+            if (!serving.isEmpty()) {
+                follow(serving.get(random.nextInt(serving.size())));
+                for (int i = random.nextInt(MOST_AT_ONCE); i >= 0; i--) {
+                    var host = serving.get(random.nextInt(serving.size()));
+                    host.soon(host.life(), 0, () -> ask(host));
+                }
+            }
+            askUntil(end);
         });
     }
 
-    private void ask(Host leader) {
+    private static boolean serves(Host host) {
+        return host.isUp() && host.isPublished();
+    }
+
+    /// Checks the remaining responses against the most advanced member, after the cluster has recovered.
+    void finish() {
+        closeWatch();
+        hosts.stream()
+                .filter(V2Clients::serves)
+                .max(Comparator.comparingLong(host -> host.engine().appliedIndex()))
+                .ifPresent(host -> {
+                    checker.finish(openWatch(host).watcher.startIndex());
+                    closeWatch();
+                });
+    }
+
+    /// Reads the watch, which moves to `next` if it has ended.
+    private void follow(Host next) {
+        var current = watch;
+        if (current != null) {
+            drain(current);
+        }
+        if (current == null || current.host.life() != current.life || current.watcher.isFinished()) {
+            closeWatch();
+            var _ = openWatch(next);
+        }
+    }
+
+    private Watch openWatch(Host host) {
+        try {
+            var watcher = host.desk().v2().store().watch(V2Store.KEYS, true, true, checker.watched() + 1);
+            var opened = new Watch(host, host.life(), watcher);
+            watch = opened;
+            drain(opened);
+            return opened;
+        } catch (V2Watcher.HistoryClearedException cleared) {
+            throw new AssertionError("v2: " + host + " has lost the history of a short run", cleared);
+        }
+    }
+
+    private void drain(Watch from) {
+        for (var event = from.watcher.poll(); event != null; event = from.watcher.poll()) {
+            checker.watched(event);
+        }
+    }
+
+    private void closeWatch() {
+        if (watch != null) {
+            watch.watcher.close();
+            watch = null;
+        }
+    }
+
+    private void ask(Host host) {
+        long acknowledged = checker.acknowledged();
+        if (random.nextInt(5) == 0) {
+            host.desk().linearize(ifDone(_ -> {
+                var outcome = host.desk().v2().store().read(V2Store.KEYS, V2Store.Depth.TREE, 0);
+                checker.read((V2Outcome.Listed) outcome, acknowledged);
+            }));
+            return;
+        }
+        var request = write(host).build();
+        trace.add(host.name, "is asked by v2 to", request.getMethod(), request.getPath(), request.getVal());
+        host.desk().v2().propose(request, ifDone(outcome -> checker.wrote(request, outcome, acknowledged)));
+    }
+
+    private Request.Builder write(Host host) {
         var directory = V2Store.KEYS + "/" + (char) ('a' + random.nextInt(DIRECTORIES));
-        long id = 1 + random.nextLong(1L << 60);
-        boolean deletes = random.nextInt(4) == 0;
-        var request = deletes
-                ? V2Store.request(id, "DELETE").setPath(directory).setDir(true).setRecursive(true)
-                : V2Store.request(id, "PUT")
-                        .setPath(directory + "/" + random.nextInt(FILES))
-                        .setVal("v")
-                        .setExpiration(
-                                leader.clock.unixNanos() + random.nextInt(MOST_TTL_MILLIS) * EventQueue.MILLISECOND);
-        trace.add(leader.name, "is passed on", request.getMethod(), request.getPath());
-        passOn(leader, request.build());
+        var file = directory + "/" + random.nextInt(FILES);
+        var put = V2Store.request(0, "PUT").setPath(file).setVal("v" + ++values);
+        if (random.nextInt(4) != 0) {
+            put.setExpiration(host.clock.unixNanos() + random.nextInt(MOST_TTL_MILLIS) * EventQueue.MILLISECOND);
+        }
+        return switch (random.nextInt(6)) {
+            case 0 -> V2Store.request(0, "DELETE").setPath(directory).setRecursive(true);
+            case 1 -> put.setPrevExist(false);
+            case 2 -> put.setPrevValue(checker.valueOr(file, "none"));
+            default -> put;
+        };
+    }
+
+    /// A refused request may or may not have been applied, so nothing follows from it.
+    private static <T> Callback<T> ifDone(Consumer<T> then) {
+        return new Callback<>() {
+            @Override
+            public void done(T value) {
+                then.accept(value);
+            }
+
+            @Override
+            public void refused(Refusal why) {}
+        };
     }
 
     /// Has a leader propose what another member was asked for.

@@ -41,6 +41,7 @@ final class FuzzTest {
             Map.entry("client-http", 800),
             Map.entry("peer-http", 800),
             Map.entry("gateway-json", 200),
+            Map.entry("v2-form", 300),
             Map.entry("flags", 3_000),
             Map.entry("config-file", 1_000));
 

@@ -12,10 +12,14 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.node.Callback;
 import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.node.spi.NodeLimits;
+import dev.cetera.v2.V2Outcome;
+import dev.cetera.v2.V2Store;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +77,38 @@ class MemoryLimitTest {
                 .setRevision(member.engine().machine().store().view().revision());
         assertThat(ask(member, request)).isEmpty();
         cluster.pass(500);
+    }
+
+    /// Returns the refusal at admission, or the outcome.
+    private Object askV2(One member, String method, String key, int valueLength) throws Exception {
+        var result = new CompletableFuture<Object>();
+        var request = V2Store.request(0, method).setPath("/1/" + key).setVal("v".repeat(valueLength));
+        member.engine().proposer().proposeV2(request.build(), new Callback<>() {
+            @Override
+            public void done(V2Outcome outcome) {
+                result.complete(outcome);
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                result.complete(why);
+            }
+        });
+        cluster.settle();
+        return result.getNow("no response");
+    }
+
+    @Test
+    void v2KeysShareTheLimitAndCanBeOverwrittenAndDeletedAtIt() throws Exception {
+        start(LIMIT, LIMIT, LIMIT);
+        var follower = cluster.follower();
+        assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
+        assertThat(used(follower)).isBetween(90_000L, LIMIT);
+        assertThat(askV2(follower, "PUT", "b", 30_000)).isEqualTo(Refusal.NO_MEMORY);
+        assertThat(ask(follower, SteppedEngine.put("k".repeat(10_000), "", 0))).containsExactly(Refusal.NO_MEMORY);
+        assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
+        assertThat(askV2(follower, "DELETE", "a", 0)).isInstanceOf(V2Outcome.Done.class);
+        assertThat(askV2(follower, "PUT", "b", 30_000)).isInstanceOf(V2Outcome.Done.class);
     }
 
     @Test

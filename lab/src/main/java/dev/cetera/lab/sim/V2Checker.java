@@ -1,0 +1,138 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.api.etcdserverpb.Request;
+import dev.cetera.v2.V2Event;
+import dev.cetera.v2.V2Listing;
+import dev.cetera.v2.V2Outcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Checks that v2 requests are linearizable and that a watch misses nothing.
+///
+/// The watched events yield a model of the files at every index. Each response carries an index, which must not be
+/// older than any acknowledged before its request, and must agree with the model at that index. Confined to the
+/// simulation thread.
+final class V2Checker {
+    /// A check that must wait until the watch has reached `index`.
+    private record Pending(long index, Runnable check) {}
+
+    private final NavigableMap<Long, Map<String, String>> filesAt = new TreeMap<>(Map.of(0L, Map.of()));
+    private final Map<Long, V2Event> events = new TreeMap<>();
+    private final Set<String> written = new TreeSet<>();
+    private final List<Pending> pending = new ArrayList<>();
+    private long acknowledged;
+
+    /// The index of the last watched event.
+    long watched() {
+        return filesAt.lastKey();
+    }
+
+    /// The highest index of any response.
+    long acknowledged() {
+        return acknowledged;
+    }
+
+    String valueOr(String key, String absent) {
+        return files(watched()).getOrDefault(key, absent);
+    }
+
+    private Map<String, String> files(long index) {
+        return filesAt.floorEntry(index).getValue();
+    }
+
+    void watched(V2Event event) {
+        var node = event.node();
+        long index = node.modifiedIndex();
+        var files = new TreeMap<>(files(index));
+        var previous = event.previous() == null ? null : event.previous().value();
+        require(index > watched(), "the watch went back to " + event);
+        require(Objects.equals(previous, files.get(node.key())), "the watch skipped an event before " + event);
+        if (node.value() == null) {
+            files.keySet().removeIf(key -> key.equals(node.key()) || key.startsWith(node.key() + "/"));
+        } else {
+            require(written.add(node.value()), "a write was applied twice: " + event);
+            files.put(node.key(), node.value());
+        }
+        filesAt.put(index, files);
+        events.put(index, event);
+        runChecks(index);
+    }
+
+    /// @param before the value of [#acknowledged] when the request was sent
+    void read(V2Outcome.Listed outcome, long before) {
+        var files = new TreeMap<String, String>();
+        collect(outcome.listing(), files);
+        long index = outcome.index();
+        expect(index, before, () -> require(files.equals(files(index)), "a read at " + index + " returned " + files));
+    }
+
+    private static void collect(V2Listing listing, Map<String, String> files) {
+        var node = listing.node();
+        if (node.value() != null) {
+            files.put(node.key(), node.value());
+        }
+        listing.children().forEachRemaining(child -> collect(child, files));
+    }
+
+    /// @param before the value of [#acknowledged] when the request was sent
+    void wrote(Request request, V2Outcome outcome, long before) {
+        var shown = request.getMethod() + " " + request.getPath() + " " + request.getVal() + " -> " + outcome;
+        switch (outcome) {
+            case V2Outcome.Done(var event) ->
+                expect(event.index(), before + 1, () -> {
+                    var seen = events.get(event.index());
+                    require(
+                            seen != null
+                                    && seen.node().key().equals(request.getPath())
+                                    && request.getVal()
+                                            .equals(Objects.toString(seen.node().value(), "")),
+                            "the watch did not see " + shown);
+                    require(!mustFail(request, event.index() - 1), "a condition was ignored: " + shown);
+                });
+            case V2Outcome.Refused(var why) ->
+                expect(why.index(), before, () -> require(mayFail(request, why.index()), "no reason for " + shown));
+            default -> require(false, "no response for " + shown);
+        }
+    }
+
+    private boolean mustFail(Request request, long index) {
+        var value = files(index).get(request.getPath());
+        return request.hasPrevExist()
+                ? value != null
+                : !request.getPrevValue().isEmpty() && !request.getPrevValue().equals(value);
+    }
+
+    /// The model has no directories, so it allows the deletion of one without files to fail.
+    private boolean mayFail(Request request, long index) {
+        return request.getMethod().equals("DELETE")
+                ? files(index).keySet().stream().noneMatch(key -> key.startsWith(request.getPath() + "/"))
+                : mustFail(request, index);
+    }
+
+    private void expect(long index, long least, Runnable check) {
+        require(index >= least, "a response has index " + index + " after " + least + " was due");
+        acknowledged = Math.max(acknowledged, index);
+        pending.add(new Pending(index, check));
+    }
+
+    private void runChecks(long upTo) {
+        pending.stream().filter(next -> next.index <= upTo).forEach(next -> next.check.run());
+        pending.removeIf(next -> next.index <= upTo);
+    }
+
+    /// @param index of the recovered store, up to which all events were watched
+    void finish(long index) {
+        require(index >= acknowledged, "index " + acknowledged + " was acknowledged, but the store is at " + index);
+        runChecks(index);
+    }
+
+    private static void require(boolean condition, String violation) {
+        ReferenceLog.check(condition, () -> "v2: " + violation);
+    }
+}

@@ -1,0 +1,280 @@
+package dev.cetera.embed;
+
+import static dev.cetera.testkit.Await.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthGrpc;
+import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The v2 API of a running member, where it cannot be compared with etcd's: availability, limits and deliberate
+/// differences.
+final class V2ApiTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path dir;
+
+    private HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private String scheme = "http";
+
+    @AfterEach
+    void closeClient() {
+        client.shutdownNow();
+    }
+
+    private RunningMember start(String... flags) throws Exception {
+        return new RunningMember(dir.resolve("data"), flags);
+    }
+
+    private HttpRequest.Builder request(RunningMember member, String line, String body) {
+        var words = line.split(" ", 2);
+        return HttpRequest.newBuilder(
+                        URI.create(scheme + "://127.0.0.1:" + member.address().getPort() + words[1]))
+                .timeout(PATIENCE)
+                .header("Content-Type", body.startsWith("{") ? "application/json" : "application/x-www-form-urlencoded")
+                .method(words[0], BodyPublishers.ofString(body));
+    }
+
+    /// Returns the status and the body.
+    private String send(RunningMember member, String line, String body) throws Exception {
+        return send(request(member, line, body));
+    }
+
+    private String send(HttpRequest.Builder request) throws Exception {
+        var response = client.send(request.build(), BodyHandlers.ofString());
+        return response.statusCode() + " " + response.body();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3.3, --enable-v2=false, 404",
+        "3.3, --v2-deprecation=write-only, 404",
+        "3.4, --name=default, 404",
+        "3.5, --enable-v2, 200",
+        "3.6, --enable-v2, 404"
+    })
+    void availabilityFollowsTheReleaseAndTheFlags(String release, String flag, int status) throws Exception {
+        try (var member = start("--initial-cluster-release=" + release, flag)) {
+            assertThat(send(member, "GET /v2/keys", "")).startsWith(status + " ");
+            assertThat(send(member, "GET /v2/members", "")).startsWith(status + " ");
+        }
+    }
+
+    @Test
+    void keysSurviveARestartAndAreRefusedAtALaterStage() throws Exception {
+        try (var member = start("--snapshot-count=1")) {
+            for (int i = 0; i < 5; i++) {
+                assertThat(send(member, "PUT /v2/keys/a", "value=" + i)).startsWith("20");
+            }
+            await("a snapshot", PATIENCE, () -> {
+                send(member, "PUT /v2/keys/b", "");
+                try (var files = Files.list(dir.resolve("data/member/snap"))) {
+                    return files.map(file -> file.getFileName().toString())
+                            .anyMatch(name -> name.endsWith(".snap") && Long.parseLong(name, 17, 33, 16) > 8);
+                }
+            });
+        }
+        assertThatThrownBy(() -> start("--v2-deprecation=write-only"))
+                .hasMessageContaining("detected disallowed custom content in v2store");
+        try (var member = start()) {
+            assertThat(send(member, "GET /v2/keys/a", "")).contains("\"value\":\"4\"");
+        }
+    }
+
+    @Test
+    void v3AuthClosesTheStoreUnlessTheApiIsEnabledExplicitly() throws Exception {
+        try (var member = start()) {
+            assertThat(send(member, "PUT /v2/keys/a", "value=1")).startsWith("201 ");
+            var auth = AuthGrpc.newBlockingStub(member.channel());
+            auth.userAdd(AuthUserAddRequest.newBuilder()
+                    .setName("root")
+                    .setPassword("p")
+                    .build());
+            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
+            auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                    .setUser("root")
+                    .setRole("root")
+                    .build());
+            auth.authEnable(AuthEnableRequest.getDefaultInstance());
+            for (var line : new String[] {"GET /v2/keys/a", "PUT /v2/keys/a", "GET /v2/keys/a?wait=true"}) {
+                assertThat(send(member, line, ""))
+                        .startsWith("401 {\"errorCode\":110")
+                        .contains("--enable-v2");
+            }
+            assertThat(send(member, "PUT /v2/auth/users/root", "{\"user\":\"root\",\"password\":\"p\"}"))
+                    .startsWith("401 ");
+            assertThat(send(member, "PUT /v2/auth/enable", "")).startsWith("401 ");
+            assertThat(send(member, "GET /v2/members", "")).startsWith("200 ");
+        }
+        try (var member = start("--enable-v2")) {
+            assertThat(send(member, "GET /v2/keys/a", "")).contains("\"value\":\"1\"");
+            assertThat(send(member, "POST /v2/members", "{\"peerURLs\":[\"http://127.0.0.1:1\"]}"))
+                    .isEqualTo("500 {\"message\":\"Internal Server Error\"}");
+            enableV2Auth(member);
+        }
+        try (var member = start()) {
+            assertThat(send(member, "GET /v2/keys/a", "")).startsWith("200 ");
+        }
+    }
+
+    private void enableV2Auth(RunningMember member) throws Exception {
+        assertThat(send(member, "PUT /v2/auth/users/root", "{\"user\":\"root\",\"password\":\"p\"}"))
+                .startsWith("201 ");
+        assertThat(send(member, "PUT /v2/auth/enable", "")).startsWith("200 ");
+    }
+
+    @Test
+    void certificatesNameUsersOverHttp2ButTheirIssuersDoNot() throws Exception {
+        var authority = new TestAuthority(dir, "ca");
+        var own = authority.sign("own", Wish.of("own", "IP:127.0.0.1"));
+        scheme = "https";
+        try (var member = start(
+                "--listen-client-urls=https://127.0.0.1:0",
+                "--cert-file=" + own.certificate(),
+                "--key-file=" + own.key(),
+                "--trusted-ca-file=" + authority.file(),
+                "--client-cert-auth")) {
+            useCertificate(authority, "root");
+            assertThat(send(
+                            member,
+                            "PUT /v2/auth/users/ca",
+                            "{\"user\":\"ca\",\"password\":\"p\",\"roles\":[\"root\"]}"))
+                    .startsWith("200 ");
+            var guest = "{\"role\":\"guest\",\"permissions\":{\"kv\":{\"read\":[\"/d\",\"\"]}}}";
+            assertThat(send(member, "PUT /v2/auth/roles/guest", guest)).startsWith("201 ");
+            enableV2Auth(member);
+            var watch = client.send(
+                    request(member, "GET /v2/keys/d/a?wait=true", "").build(), BodyHandlers.ofLines());
+            assertThat(watch.version()).isEqualTo(HttpClient.Version.HTTP_2);
+            var value = "x".repeat(200_000);
+            assertThat(send(member, "PUT /v2/keys/d/a", "value=" + value)).startsWith("201 ");
+            assertThat(watch.body()).singleElement().asString().contains(value);
+            assertThat(send(member, "HEAD /v2/keys/d/a", "")).isEqualTo("200 ");
+            assertThat(send(member, "HEAD /v2/keys/none", "")).isEqualTo("404 ");
+
+            useCertificate(authority, "other");
+            assertThat(send(member, "GET /v2/auth/users", "")).startsWith("401 ");
+            assertThat(send(member, "GET /v2/keys/d", "")).startsWith("200 ");
+            assertThat(send(member, "GET /v2/keys/d?recursive=true", "")).startsWith("401 ");
+        }
+    }
+
+    private void useCertificate(TestAuthority authority, String name) throws Exception {
+        var signed = authority.sign(name, Wish.of(name));
+        var tls = (JdkSslContext) SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(authority.certificate())
+                .keyManager(signed.keys().getPrivate(), signed.x509(), authority.certificate())
+                .build();
+        client.shutdownNow();
+        client = HttpClient.newBuilder().sslContext(tls.context()).build();
+    }
+
+    @Test
+    void concurrentGrantsAllTakeEffect() throws Exception {
+        try (var member = start()) {
+            assertThat(send(member, "PUT /v2/auth/roles/r", "{\"role\":\"r\"}")).startsWith("201 ");
+            var grants = IntStream.range(0, 5)
+                    .mapToObj(i -> "{\"role\":\"r\",\"grant\":{\"kv\":{\"read\":[\"/" + i + "\"]}}}")
+                    .map(grant -> request(member, "PUT /v2/auth/roles/r", grant).build())
+                    .map(request -> client.sendAsync(request, BodyHandlers.discarding()))
+                    .toList();
+            assertThat(grants)
+                    .map(CompletableFuture::join)
+                    .map(HttpResponse::statusCode)
+                    .containsOnly(200);
+            assertThat(send(member, "GET /v2/auth/roles/r", "")).contains("[\"/0\",\"/1\",\"/2\",\"/3\",\"/4\"]");
+        }
+    }
+
+    @Test
+    void requestsBeyondTheLimitsChangeNothing() throws Exception {
+        try (var member = start()) {
+            var head = "PUT /v2/keys/a HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 11000000\r\n\r\n";
+            assertThat(member.raw(head + "x".repeat(11_000_000)))
+                    .startsWith("HTTP/1.1 400 ")
+                    .contains("\"errorCode\":210", "http: POST too large");
+            assertThat(send(member, "PUT /v2/keys/a", "value=" + "x".repeat((10 << 20) - 6)))
+                    .startsWith("400 {\"errorCode\":210");
+            assertThat(send(member, "PUT /v2/auth/roles/r", "{" + " ".repeat(70_000)))
+                    .startsWith("413 ");
+            assertThat(send(member, "PUT /v2/keys/x/0/members/1a/attributes", ""))
+                    .contains("\"errorCode\":209");
+            assertThat(send(member, "PUT /v2/keys" + "/a".repeat(1001), "")).contains("more than 1000 levels");
+            assertThat(send(request(member, "POST /v2/keys/a", "").header("Origin", "http://other")))
+                    .startsWith("403 ");
+            assertThat(send(member, "GET /v2/keys", ""))
+                    .isEqualTo("200 {\"action\":\"get\",\"node\":{\"dir\":true}}\n");
+        }
+    }
+
+    @Test
+    void clientsThatReadNothingDelayNoWriteAndAreForgottenWhenTheyLeave() throws Exception {
+        try (var member = start()) {
+            for (int i = 0; i < 4; i++) {
+                assertThat(send(
+                                member,
+                                "PUT /v2/keys/d/" + i + "?noValueOnSuccess=true",
+                                "value=" + "x".repeat(4 << 20)))
+                        .startsWith("201 ");
+            }
+            try (var reader = member.connect();
+                    var watcher = member.connect()) {
+                reader.getOutputStream().write(get("/v2/keys/d"));
+                watcher.getOutputStream().write(get("/v2/keys/d?wait=true&stream=true&recursive=true&waitIndex=1"));
+                assertThat(reader.getInputStream().read()).isEqualTo('H');
+                assertThat(watcher.getInputStream().read()).isEqualTo('H');
+                var put = PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .build();
+                assertThat(KVGrpc.newBlockingStub(member.channel())
+                                .put(put)
+                                .getHeader()
+                                .getRevision())
+                        .isEqualTo(2);
+                assertThat(send(member, "DELETE /v2/keys/d?recursive=true", "")).startsWith("200 ");
+                assertThat(send(member, "GET /metrics", ""))
+                        .contains("etcd_debugging_store_watchers 1\n", "etcd_http_received_total{method=\"PUT\"} 4\n");
+            }
+            await("the watcher and its memory are released", PATIENCE, () -> {
+                var metrics = send(member, "GET /metrics", "");
+                return metrics.contains("etcd_debugging_store_watchers 0\n")
+                        && metrics.contains("used_bytes{budget=\"streams\"} 0\n");
+            });
+        }
+    }
+
+    private static byte[] get(String target) {
+        return ("GET " + target + " HTTP/1.1\r\nHost: h\r\n\r\n").getBytes(StandardCharsets.US_ASCII);
+    }
+}
