@@ -21,6 +21,7 @@ class FeatureTest {
             Map.entry(Feature.PEER_FAILURES_ARE_WARNINGS, "-3.4.0 +3.5.0 +3.7.0"),
             Map.entry(Feature.SAVED_TO_DISK_MESSAGE, "-3.5.0 +3.6.0 +3.7.0"),
             Map.entry(Feature.V2_API, "+3.3.27 +3.5.33 -3.6.0 -3.7.1"),
+            Map.entry(Feature.V2_PROXY_FALLBACK, "+3.3.27 +3.5.33 -3.6.0"),
             Map.entry(Feature.V2_API_BY_DEFAULT, "+3.3.27 -3.4.0 -3.7.1"),
             Map.entry(Feature.V2_CONTENT_WARNING, "-3.4.45 +3.5.0 +3.7.1"),
             Map.entry(Feature.V2_CONTENT_REFUSED, "-3.5.33 +3.6.0 -3.7.0"),
