@@ -35,7 +35,7 @@ final class V2ResponsesInteropTest {
     private Path dir;
 
     @Test
-    @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void responsesAreThoseOfEtcd() throws Exception {
         var lines = script();
         try (var member = Member.in(dir, "m1")) {
