@@ -10,26 +10,16 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import java.io.File;
 import java.io.IOException;
-import java.lang.classfile.ClassFile;
-import java.lang.classfile.constantpool.MemberRefEntry;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URISyntaxException;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -71,7 +61,9 @@ class LibraryVersionsInteropTest {
         var classPath = new ArrayList<>(own);
         classPath.addAll(libraries);
 
-        assertThat(unresolvedReferences(own, classPath)).isEmpty();
+        // The BlockingV2Stub classes are known to need a recent grpc-stub.
+        assertThat(Linkage.unresolvedReferences(own, classPath, "(api|client)/(?!.*(BlockingV2Stub|Test)[.$]).*"))
+                .isEmpty();
 
         var member = evidence.closing(Member.in(evidence.directory(), "a"));
         String secure;
@@ -179,75 +171,5 @@ class LibraryVersionsInteropTest {
         var text = Files.readString(output);
         assertThat(process.exitValue()).as(text).isZero();
         return text;
-    }
-
-    /// Returns the fields and methods that `api` and `client` refer to and that the class path lacks. This covers the
-    /// code that the application does not run. The `BlockingV2Stub` classes are known to need a recent grpc-stub.
-    private static Set<String> unresolvedReferences(Set<Path> own, List<Path> classPath) throws IOException {
-        var urls = new ArrayList<URL>();
-        for (var entry : classPath) {
-            urls.add(entry.toUri().toURL());
-        }
-        var references = new TreeSet<String>();
-        for (var entry : own) {
-            try (var jar = Files.isDirectory(entry) ? null : FileSystems.newFileSystem(entry);
-                    var files = Files.walk(jar == null ? entry : jar.getPath("/"))) {
-                for (var file :
-                        files.filter(LibraryVersionsInteropTest::isChecked).toList()) {
-                    for (var constant : ClassFile.of().parse(file).constantPool()) {
-                        if (constant instanceof MemberRefEntry member) {
-                            references.add(member.owner().asInternalName() + " " + member.name() + member.type());
-                        }
-                    }
-                }
-            }
-        }
-        assertThat(references)
-                .anyMatch(each -> each.startsWith("io/grpc/"))
-                .anyMatch(each -> each.startsWith("com/google/protobuf/"));
-        var members = new HashMap<String, Set<String>>();
-        try (var loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            var unresolved = new TreeSet<String>();
-            for (var reference : references) {
-                var parts = reference.split(" ", 2);
-                if (parts[0].matches("(dev/cetera|io/grpc|com/google)/.*")
-                        && !members(parts[0], loader, members).contains(parts[1])) {
-                    unresolved.add(reference);
-                }
-            }
-            return unresolved;
-        }
-    }
-
-    private static boolean isChecked(Path file) {
-        var name = file.toString();
-        return name.matches(".*/dev/cetera/(api|client)/.*\\.class") && !name.matches(".*(BlockingV2Stub|Test)[.$].*");
-    }
-
-    /// Returns the declared and inherited members of a class as name and descriptor; none if the class is missing.
-    private static Set<String> members(String name, ClassLoader loader, Map<String, Set<String>> known)
-            throws IOException {
-        var cached = known.get(name);
-        if (cached != null) {
-            return cached;
-        }
-        var all = new HashSet<String>();
-        try (var in = loader.getResourceAsStream(name + ".class")) {
-            if (in != null) {
-                var type = ClassFile.of().parse(in.readAllBytes());
-                type.fields()
-                        .forEach(field ->
-                                all.add(field.fieldName() + field.fieldType().stringValue()));
-                type.methods()
-                        .forEach(method -> all.add(
-                                method.methodName() + method.methodType().stringValue()));
-                for (var parent : Stream.concat(type.superclass().stream(), type.interfaces().stream())
-                        .toList()) {
-                    all.addAll(members(parent.asInternalName(), loader, known));
-                }
-            }
-        }
-        known.put(name, all);
-        return all;
     }
 }
