@@ -39,10 +39,12 @@ public final class RequestFormatter {
             return head + "txn:<" + of(request.getTxn()) + ">";
         }
         // Everything else carries no values.
-        return head
-                + TextFormat.printer()
-                        .emittingSingleLine(true)
-                        .printToString(withoutSecrets(request.toBuilder().clearHeader()));
+        return head + oneLine(withoutSecrets(request.toBuilder().clearHeader()));
+    }
+
+    @SuppressWarnings({"deprecation", "InlineMeInliner"}) // an embedded member may run on protobuf 3.25
+    private static String oneLine(InternalRaftRequest request) {
+        return TextFormat.printer().shortDebugString(request);
     }
 
     private static InternalRaftRequest withoutSecrets(InternalRaftRequest.Builder request) {
