@@ -34,6 +34,11 @@ class ExamplesInteropTest {
     private static final List<String> PUBLISHED = List.of(
             "api", "client", "compat", "ctl", "junit", "raft", "server", "spring-boot-starter", "state", "storage");
 
+    /// The Javadoc of the other modules would add a third to the build. `-Dcetera.matrix=full` includes it.
+    private static final List<String> DOCUMENTED = "full".equals(System.getProperty("cetera.matrix"))
+            ? PUBLISHED
+            : List.of("client", "junit", "server", "spring-boot-starter");
+
     @RegisterExtension
     static final Evidence evidence = new Evidence();
 
@@ -43,6 +48,11 @@ class ExamplesInteropTest {
         linkEntries(Path.of(users), in("local"), "dev");
         linkEntries(Path.of(users, "dev"), in("local/dev"), "cetera");
         copySources(ROOT, in("sources"));
+        for (var module : PUBLISHED) {
+            if (!DOCUMENTED.contains(module)) {
+                skipJavadoc(in("sources/" + module + "/pom.xml"));
+            }
+        }
         var _ = maven(
                 in("sources"),
                 Map.of(),
@@ -70,6 +80,8 @@ class ExamplesInteropTest {
             assertThat(Files.readString(deployed(name, ".pom"))).contains("<name>", "<description>");
             assertThat(entries(deployed(name, ".jar"))).contains("/META-INF/LICENSE");
             assertThat(entries(deployed(name, "-sources.jar"))).anyMatch(entry -> entry.endsWith(".java"));
+        }
+        for (var name : DOCUMENTED) {
             assertThat(entries(deployed(name, "-javadoc.jar")))
                     .anyMatch(entry -> entry.matches(".*/dev/cetera/.*/[A-Z]\\w+\\.html"));
         }
@@ -137,6 +149,16 @@ class ExamplesInteropTest {
         Files.writeString(
                 pom, Files.readString(pom).replace("</project>", "<profiles>" + profile + "</profiles></project>"));
         return project;
+    }
+
+    private static void skipJavadoc(Path pom) throws IOException {
+        var text = Files.readString(pom);
+        var withProperties = text.contains("</properties>")
+                ? text
+                : text.replace("</project>", "<properties></properties></project>");
+        Files.writeString(
+                pom,
+                withProperties.replace("</properties>", "<maven.javadoc.skip>true</maven.javadoc.skip></properties>"));
     }
 
     private static String fromRootPom(String pattern) throws IOException {
