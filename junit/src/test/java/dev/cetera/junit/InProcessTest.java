@@ -12,9 +12,7 @@ import dev.cetera.client.Key;
 import dev.cetera.client.KeyRange;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.Value;
-import dev.cetera.client.concurrency.Session;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /// The members run in the test's JVM. The tests added here do not depend on that.
@@ -70,20 +68,19 @@ class InProcessTest extends ClusterOperations {
     }
 
     @Test
-    void leasesExpireAndHistoryIsCompactedOnRequest() throws Exception {
-        try (var cluster = builder().start();
-                var session = Session.open(cluster.client(), Duration.ofSeconds(3))) {
+    void leasesExpireAndHistoryIsCompactedOnRequest() {
+        try (var cluster = builder().start()) {
+            long lease = cluster.client().lease().grant(Duration.ofMinutes(10)).id();
             var kv = cluster.client().kv();
-            long written = kv.put(Key.of("k"), Value.of("v"), PutOption.DEFAULTS.withLease(session.leaseId()))
+            long written = kv.put(Key.of("k"), Value.of("v"), PutOption.DEFAULTS.withLease(lease))
                     .header()
                     .revision();
 
-            cluster.expireLease(session.leaseId());
+            cluster.expireLease(lease);
 
             assertThat(kv.get("k").count()).isZero();
-            assertThat(session.lost().get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
-                    .isNotNull();
-            assertThatThrownBy(() -> cluster.expireLease(session.leaseId())).hasMessageContaining("lease not found");
+            assertThat(cluster.client().lease().timeToLive(lease).expired()).isTrue();
+            assertThatThrownBy(() -> cluster.expireLease(lease)).hasMessageContaining("lease not found");
             var past = GetOption.DEFAULTS.withRevision(written);
             assertThat(kv.get(KeyRange.of("k"), past).count()).isOne();
 
