@@ -37,12 +37,16 @@ install_missing() {
     case $program in
       etcd) packages+=(etcd-server) had_server=no ;;
       etcdctl) packages+=(etcd-client) ;;
+      bwrap) packages+=(bubblewrap) ;;
+      dpkg-shlibdeps) packages+=(dpkg-dev) ;;
+      ip) packages+=(iproute2) ;;
+      systemd-analyze) packages+=(systemd) ;;
       *) packages+=("$program") ;;
     esac
   done
   [ ${#packages[@]} -gt 0 ] || return 0
   apt_install "${packages[@]}" ||
-    die "The tests need $* on the PATH (etcd 3.4). On Debian: sudo apt-get install ${packages[*]}"
+    die "These programs are needed on the PATH: $*. On Debian 12: sudo apt-get install ${packages[*]}"
   # Debian starts the service at once, on 2379. Nobody here asked for it.
   if [ $had_server = no ] && [ -d /run/systemd/system ]; then
     systemctl disable --now --quiet etcd || true

@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # bin/package sources this file and sets the variables
+# Builds the Debian package from `tree`.
+
+# Prints the Debian packages that the runtime's binaries need, in the syntax of a Depends field.
+runtime_dependencies() (
+  cd "$(mktemp -d "$work/shlibdeps.XXXXXX")" || exit
+  mkdir debian && touch debian/control
+  dpkg-shlibdeps -O --warnings=0 --ignore-missing-info -l"$tree/runtime/lib" -l"$tree/runtime/lib/server" \
+    "$tree"/runtime/{bin/java,lib/*.so,lib/server/*.so} 2>errors | sed 's/^shlibs:Depends=//' || die "$(cat errors)"
+)
+
+build_deb() {
+  local deb=$work/deb files=$root/packaging/debian program depends
+  local doc=$deb/usr/share/doc/cetera deb_version=${version/-/\~}
+  local maintainer="${DEBFULLNAME:-Cetera project} <${DEBEMAIL:-packages@cetera.invalid}>"
+  mkdir -p "$deb"/{DEBIAN,usr/bin,usr/lib/cetera,usr/share/man/man1} "$doc"
+  cp -R "$tree"/{bin,lib,runtime} "$deb/usr/lib/cetera"
+  chmod a-x "$deb"/usr/lib/cetera/runtime/lib/{,server/}*.so
+  sed -i '1c#!/bin/bash' "$deb"/usr/lib/cetera/bin/*
+  # The names of etcd stay out of /usr/bin, which leaves them to etcd-server and etcd-client.
+  for program in cetera ceteractl; do
+    ln -s "../lib/cetera/bin/$program" "$deb/usr/bin/$program"
+    gzip -9n <"$tree/share/man/man1/$program.1" >"$deb/usr/share/man/man1/$program.1.gz"
+  done
+  install -D -m 644 -t "$deb/usr/share/bash-completion/completions" "$tree/share/bash-completion/completions/ceteractl"
+  install -D -m 644 -t "$deb/usr/share/zsh/vendor-completions" "$tree/share/zsh/site-functions/_ceteractl"
+  install -D -m 644 -t "$deb/usr/share/fish/vendor_completions.d" "$tree/share/fish/vendor_completions.d/ceteractl.fish"
+  install -D -m 644 -t "$deb/lib/systemd/system" "$files/cetera.service"
+  install -D -m 644 -t "$deb/usr/share/cetera" "$files/replace-etcd.conf" "$tree/cetera.conf.yml" "$tree/sbom.cdx.json"
+  install -D -m 644 "$files/default" "$deb/etc/default/cetera"
+  install -D -m 644 "$files/lintian-overrides" "$deb/usr/share/lintian/overrides/cetera"
+  cp -R "$files/copyright" "$tree/licenses" "$doc"
+  printf 'cetera (%s) unstable; urgency=medium\n\n  * Cetera %s.\n\n -- %s  %s\n' "$deb_version" "$version" "$maintainer" \
+    "$(date --rfc-email --date="@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
+
+  depends=$(runtime_dependencies)
+  cat - "$files/control" >"$work/control" <<EOF
+Package: cetera
+Version: $deb_version
+Architecture: $arch
+Maintainer: $maintainer
+Installed-Size: $(find "$deb" -type f -printf '%s\n' | awk '{ kib += int(($1 + 1023) / 1024) } END { print kib }')
+Depends: adduser, $depends
+EOF
+  (cd "$deb" && find lib usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+  echo /etc/default/cetera >"$deb/DEBIAN/conffiles"
+  install -m 644 "$work/control" "$deb/DEBIAN"
+  install -m 755 "$files"/{postinst,prerm,postrm} "$deb/DEBIAN"
+  normalize "$deb"
+  # One thread: xz splits its input differently when it has several. Level 6 takes five times as long.
+  quietly dpkg-deb --root-owner-group -Zxz -z1 --threads-max=1 --build "$deb" "$results/cetera_${deb_version}_$arch.deb"
+}

@@ -1,0 +1,17 @@
+{{- if .Values.serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ include "cetera.name" . }}
+  labels: {{- include "cetera.labels" . | nindent 4 }}
+    {{- with .Values.serviceMonitor.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  selector:
+    matchLabels: {{- include "cetera.selector" . | nindent 6 }}
+      app.kubernetes.io/component: peers
+  endpoints:
+    - port: metrics
+      interval: {{ .Values.serviceMonitor.interval | quote }}
+{{- end }}

@@ -1,0 +1,17 @@
+# shellcheck shell=bash
+# Replaces the two functions of jvm.sh that assume a checkout. `home` is the installation directory.
+# The launcher and the AOT training both source it, because a cache is valid for one class path only.
+
+# The runtime is linked from such a JDK.
+is_tried_jdk() {
+  true
+}
+
+# Sets `class_path` of module $1.
+class_path() {
+  local jar
+  class_path=''
+  while IFS= read -r jar; do
+    class_path+=${class_path:+:}${home:?}/lib/jars/$jar
+  done <"${home:?}/lib/$1.classpath"
+}
