@@ -147,7 +147,7 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// The folder that holds `bin/cetera`: the one that `bin/lab` names, else the current one or the nearest
     /// above it.
-    static Path repository() {
+    public static Path repository() {
         Path start = Path.of(System.getProperty("cetera.root", "")).toAbsolutePath();
         for (Path dir = start; dir != null; dir = dir.getParent()) {
             if (Files.isExecutable(dir.resolve("bin/cetera"))) {

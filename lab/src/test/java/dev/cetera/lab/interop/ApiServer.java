@@ -19,7 +19,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /// A real kube-apiserver on loopback, and an HTTP client with full permissions for it.
-final class ApiServer implements AutoCloseable {
+public final class ApiServer implements AutoCloseable {
     private static final String TOKEN = "test-token";
 
     private final Process process;
@@ -30,7 +30,7 @@ final class ApiServer implements AutoCloseable {
     /// Starts it.
     ///
     /// @param signed the certificate for its own port and for the store
-    ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store)
+    public ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store)
             throws IOException, GeneralSecurityException {
         int port;
         try (var free = Ports.hold()) {
@@ -74,7 +74,7 @@ final class ApiServer implements AutoCloseable {
         return context;
     }
 
-    void awaitReady() throws IOException {
+    public void awaitReady() throws IOException {
         Await.await(
                 "kube-apiserver is ready",
                 Duration.ofMinutes(3),
@@ -90,7 +90,7 @@ final class ApiServer implements AutoCloseable {
                 .timeout(Duration.ofSeconds(30));
     }
 
-    String get(String path) throws IOException, InterruptedException {
+    public String get(String path) throws IOException, InterruptedException {
         return http.send(request(path).build(), HttpResponse.BodyHandlers.ofString())
                 .body();
     }
@@ -101,12 +101,22 @@ final class ApiServer implements AutoCloseable {
     }
 
     /// Returns the HTTP status.
-    int post(String path, String json) throws IOException, InterruptedException {
+    public int post(String path, String json) throws IOException, InterruptedException {
         var request = request(path)
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(json));
         return http.send(request.build(), HttpResponse.BodyHandlers.discarding())
                 .statusCode();
+    }
+
+    /// Returns a configuration for clients such as Helm.
+    public String kubeconfig(TestAuthority authority) {
+        return """
+                current-context: test
+                contexts: [{name: test, context: {cluster: test, user: admin}}]
+                clusters: [{name: test, cluster: {server: "%s", certificate-authority: "%s"}}]
+                users: [{name: admin, user: {token: %s}}]
+                """.formatted(url, authority.file(), TOKEN);
     }
 
     String log() throws IOException {

@@ -1,0 +1,173 @@
+package dev.cetera.lab.interop.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.version.Releases;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The archive, unpacked into a read-only directory whose path has a space, and run by a user without privileges or a
+/// writable `/tmp`.
+@Tag("interop")
+class ArchiveInteropTest {
+    private static final String HOME = "/opt/read only/cetera";
+    private static final String AS_NOBODY = "cd /srv/work; exec setpriv --reuid=nobody --regid=nogroup --clear-groups"
+            + " env PATH='" + HOME + "/bin:/usr/bin' bash -euc \"$1\"";
+
+    @RegisterExtension
+    static final Evidence EVIDENCE = new Evidence();
+
+    private static Sandbox sandbox;
+
+    @BeforeAll
+    static void unpack() throws Exception {
+        sandbox = EVIDENCE.closing(new Sandbox(EVIDENCE.directory()));
+        sandbox.run("""
+                mkdir -p "${2%/*}"
+                tar -C "${2%/*}" -xf "$1"
+                mv "${2%/*}"/* "$2"
+                mount --bind -o ro "$2" "$2"
+                mount -o remount,ro /tmp
+                install -d -o nobody /srv/work
+                if java -version; then false; fi
+                """, Packages.inSandbox(".tar.gz"), HOME);
+    }
+
+    /// A test that fails must not leave a member on the ports of the next one.
+    @AfterEach
+    void endMembers() throws Exception {
+        sandbox.endJobs();
+    }
+
+    private static String asNobody(String script) throws Exception {
+        return sandbox.run(AS_NOBODY, script);
+    }
+
+    @Test
+    void servesFromTheMovedCaches() throws Exception {
+        var log = "_JAVA_OPTIONS=-Xlog:class+load:file=";
+        var member = sandbox.start(AS_NOBODY, log + "server.log exec cetera --data-dir plain");
+        sandbox.awaitHealthy(member, "http://127.0.0.1:2379/health");
+        assertThat(asNobody("ceteractl put grüße hello; " + log + "ctl.log ceteractl get grüße"))
+                .isEqualTo("OK\ngrüße\nhello");
+        assertThat(asNobody("curl -s http://127.0.0.1:2379/version")).contains(Releases.DEFAULT.text());
+        assertThat(Files.readString(Path.of("/proc/" + member.server().pid() + "/maps")))
+                .contains("libnetty_transport_native_epoll");
+        member.terminate();
+
+        assertThat(asNobody("grep -h 'dev.cetera.*Main ' server.log ctl.log"))
+                .contains("dev.cetera.embed.Main source: shared objects file")
+                .contains("dev.cetera.ctl.Main source: shared objects file");
+    }
+
+    /// Machine code in a cache is specific to the CPU that trained it. The JVM is asked without the launcher, whose
+    /// options would make it skip such code.
+    @ParameterizedTest
+    @CsvSource({"server, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC"})
+    void theCachesHoldNoMachineCode(String module, String option) throws Exception {
+        assertThat(sandbox.run("""
+                home=$1
+                . "$home/lib/installed.sh"
+                class_path "$2"
+                "$home/runtime/bin/java" -XX:AOTMode=on "-XX:AOTCache=$home/lib/$2.aot" "$3" -cp "$class_path" \
+                  --enable-native-access=ALL-UNNAMED -Xlog:aot+codecache+init --version
+                """, HOME, module, option)).contains("AOT Code Cache is empty");
+    }
+
+    @Test
+    void underEtcdsNamesItIsTheNewestRelease() throws Exception {
+        var newest = Releases.NEWEST.text();
+        assertThat(asNobody("etcd --version"))
+                .startsWith("etcd Version: " + newest)
+                .containsPattern("\nCetera Version: \\d+\\.\\d+\\.\\d+\\S*$");
+        assertThat(asNobody("ln -s \"$(command -v ceteractl)\" etcdutl; ./etcdutl version"))
+                .startsWith("etcdutl version: " + newest);
+        assertThat(asNobody("ln -s \"$(command -v etcdctl)\" alias; ./alias version"))
+                .startsWith("etcdctl version: " + newest);
+
+        var member = sandbox.start(AS_NOBODY, "exec etcd --data-dir first");
+        sandbox.awaitHealthy(member, "http://127.0.0.1:2379/readyz");
+        assertThat(asNobody("etcdctl put key value; etcdctl snapshot save backup.db; etcdctl endpoint status -w table"))
+                .contains(newest, "STORAGE VERSION");
+        member.terminate();
+
+        var restored =
+                sandbox.start(AS_NOBODY, "etcdutl snapshot restore backup.db --data-dir new; exec etcd --data-dir new");
+        sandbox.awaitHealthy(restored, "http://127.0.0.1:2379/readyz");
+        assertThat(asNobody("etcdctl get key")).isEqualTo("key\nvalue");
+        restored.terminate();
+    }
+
+    @Test
+    void theRuntimeHasWhatTlsProfilingAndDiscoveryLoad() throws Exception {
+        new TestAuthority(EVIDENCE.directory(), "ca").sign("member", Wish.of("member", "IP:127.0.0.1"));
+        sandbox.run("install -o nobody /shared/{ca.pem,member.pem,member.key} /srv/work; mkdir -m 777 /srv/work/tmp");
+        var member = sandbox.start(AS_NOBODY, """
+                CETERA_JAVA_OPTS=-Djava.io.tmpdir=tmp exec cetera --data-dir tls --enable-pprof \
+                  --cert-file member.pem --key-file member.key --listen-metrics-urls http://127.0.0.1:2381 \
+                  --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 \
+                  --peer-auto-tls --listen-peer-urls https://127.0.0.1:2380 \
+                  --initial-advertise-peer-urls https://127.0.0.1:2380 --initial-cluster default=https://127.0.0.1:2380
+                """);
+        sandbox.awaitHealthy(member, "http://127.0.0.1:2381/health");
+        var put = "ceteractl --endpoints https://127.0.0.1:2379 --dial-timeout 30s --command-timeout 30s put key value";
+        assertThat(asNobody("SSL_CERT_FILE=ca.pem " + put)).isEqualTo("OK");
+        var pprof = "curl -fsS --cacert ca.pem https://127.0.0.1:2379/debug/pprof/";
+        assertThat(asNobody(pprof + "profile?seconds=1 -o cpu.jfr; head -c 3 cpu.jfr"))
+                .isEqualTo("FLR");
+        assertThat(asNobody(pprof + "heap")).contains("java.lang.String");
+        member.terminate();
+
+        assertThat(sandbox.run("cat \"$1/runtime/release\"", HOME))
+                .contains("jdk.naming.dns")
+                .doesNotContain("java.desktop");
+    }
+
+    @Test
+    void theSumsAndTheSbomDescribeTheFiles() throws Exception {
+        sandbox.run(
+                "cd /packages; sha256sum --check --strict SHA256SUMS; cmp \"$1/sbom.cdx.json\" *linux-a??64.cdx.json",
+                HOME);
+        var listed = sandbox.run("""
+                jq -r '.components[] | select(.hashes) | "\\(.hashes[0].content)  \\(.properties[0].value)"' "$1/sbom.cdx.json"
+                """, HOME);
+        assertThat(listed.lines())
+                .containsExactlyInAnyOrderElementsOf(sandbox.run("cd \"$1\"; sha256sum lib/jars/*", HOME)
+                        .lines()
+                        .toList());
+        assertThat(sandbox.run(
+                        "cd \"$1\"; cat licenses/THIRD-PARTY.txt; ls licenses runtime/legal/java.base share/*/*", HOME))
+                .contains(
+                        "com.google.protobuf:protobuf-java:",
+                        "BSD-3-Clause.txt",
+                        "ASSEMBLY_EXCEPTION",
+                        "_etcdutl",
+                        "ceteractl.fish");
+    }
+
+    @Test
+    void nothingInItDependsOnTheBuildMachine() throws Exception {
+        assertThat(sandbox.run(
+                        "grep -rlF -e \"$2/\" -e \"$3\" \"$1\" || [ $? = 1 ]; find \"$1\" -name cacerts -o -xtype l",
+                        HOME,
+                        Program.repository().toString(),
+                        System.getProperty("java.home")))
+                .isEmpty();
+        assertThat(sandbox.run(
+                        "tar --full-time --numeric-owner -tvf \"$1\" | awk '{ print $2, $4, $5 }' | sort -u",
+                        Packages.inSandbox(".tar.gz")))
+                .startsWith("0/0 ")
+                .hasLineCount(1);
+    }
+}

@@ -1,0 +1,175 @@
+package dev.cetera.lab.interop.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.ApiServer;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.version.Releases;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The Helm chart: linted, installed through a real kube-apiserver, and run as three containers with what it renders.
+/// There is no kubelet.
+@Tag("interop")
+class ChartInteropTest {
+    private static final String TLS = "--set=tls.client.secretName=client,tls.peer.secretName=peer";
+    private static final String OPTIONS = "--set=serviceMonitor.enabled=true,serviceMonitor.labels.team=a"
+            + ",antiAffinity=preferred,persistence.storageClassName=fast,priorityClassName=high,nodeSelector.disk=ssd"
+            + ",tolerations[0].operator=Exists,imagePullSecrets[0].name=pull,podAnnotations.a=b"
+            + ",extraArgs[0]=--max-txn-ops=256,extraEnv[0].name=CETERA_JAVA_OPTS,extraEnv[0].value=-Xmx1g";
+    /// The fields of the Prometheus operator's resource that the chart uses.
+    private static final String SERVICE_MONITOR = """
+            {"metadata": {"name": "servicemonitors.monitoring.coreos.com"},
+             "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced",
+               "names": {"plural": "servicemonitors", "kind": "ServiceMonitor"},
+               "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema":
+                 {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}""";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    /// @param line arguments separated by spaces, in which CHART stands for the packaged chart
+    private Job helm(String line) throws Exception {
+        var chart = Packages.file(".tgz").toString();
+        var home = evidence.directory();
+        var helm = ReferencePrograms.path("helm", "helm").toString();
+        var command =
+                new ArrayList<>(List.of("env", "-i", "HOME=" + home, "KUBECONFIG=" + home.resolve("kubeconfig"), helm));
+        Stream.of(line.split(" "))
+                .map(word -> word.equals("CHART") ? chart : word)
+                .forEach(command::add);
+        return new Job(home, command);
+    }
+
+    @Test
+    void passesLintAndRefusesAMisspelledValue() throws Exception {
+        assertThat(helm("lint --strict CHART").result()).contains("0 chart(s) failed");
+        assertThat(helm("lint --strict CHART " + TLS + " " + OPTIONS).result()).contains("0 chart(s) failed");
+        var misspelled = helm("template CHART --set=tls.peer.secret=peer");
+        assertThat(misspelled.exitCode()).isOne();
+        assertThat(misspelled.log()).contains("'secret' not allowed");
+    }
+
+    @Test
+    void anApiServerAcceptsItAndAnUpgradeDoesNotChangeTheMembers() throws Exception {
+        var api = apiServer();
+        var definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+        assertThat(api.post(definitions, SERVICE_MONITOR)).isEqualTo(201);
+        assertThat(api.post("/api/v1/namespaces", """
+                {"metadata": {"name": "strict", "labels": {"pod-security.kubernetes.io/warn": "restricted"}}}""")).isEqualTo(201);
+        Await.await(
+                "the ServiceMonitor resource",
+                Cluster.PATIENCE,
+                () -> api.get("/apis/monitoring.coreos.com/v1").contains("ServiceMonitor"));
+
+        for (var release : List.of("plain CHART", "full CHART " + TLS + " " + OPTIONS)) {
+            var install = helm("install --namespace=strict " + release);
+            assertThat(install.result()).contains("STATUS: deployed");
+            assertThat(install.log()).doesNotContainIgnoringCase("warning");
+        }
+        assertThat(api.get("/apis/policy/v1/namespaces/strict/poddisruptionbudgets"))
+                .contains("plain-cetera");
+        assertThat(api.get("/apis/monitoring.coreos.com/v1/namespaces/strict/servicemonitors"))
+                .contains("full-cetera")
+                .doesNotContain("plain-cetera");
+
+        var upgrade = "upgrade --namespace=strict plain CHART --set=";
+        assertThat(helm(upgrade + "image.tag=next").result()).contains("REVISION: 2");
+        var scaled = helm(upgrade + "replicaCount=1");
+        assertThat(scaled.exitCode()).isOne();
+        assertThat(scaled.log()).contains("Change the membership with etcdctl first");
+        assertThat(helm(upgrade + "replicaCount=4,initialClusterState=existing").result())
+                .contains("REVISION: 3");
+    }
+
+    private ApiServer apiServer() throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var store = evidence.closing(Cluster.encrypted(
+                new ClusterTls(authority.file(), signed.certificate(), signed.key()), evidence.directory(), 1));
+        store.start(List.of(Program.etcd("3.6")));
+        var api = evidence.closing(new ApiServer(
+                evidence.directory(), authority, signed, store.member(0).endpoint()));
+        Files.writeString(evidence.directory().resolve("kubeconfig"), api.kubeconfig(authority));
+        api.awaitReady();
+        return api;
+    }
+
+    @Test
+    void threeContainersWithTheRenderedArgumentsFormAClusterWithTls() throws Exception {
+        var set = Yaml.parse(helm("template db CHART --namespace=prod --show-only=templates/statefulset.yaml " + TLS)
+                .result());
+        var spec = Yaml.at(set, "spec.template.spec.containers.0");
+        var domain = Yaml.text(set, "spec.serviceName") + ".prod.svc.cluster.local";
+        var sandbox = Container.prepare(evidence.closing(new Sandbox(evidence.directory())));
+        new TestAuthority(evidence.directory(), "ca").sign("tls", Wish.of("member", "DNS:*." + domain));
+        sandbox.run(
+                "cd /shared; install -D -t /srv/secret tls.key; install tls.pem /srv/secret/tls.crt; install ca.pem /srv/secret/ca.crt");
+        assertThat(Yaml.text(spec, "image"))
+                .isEqualTo(sandbox.run("jq -r '.[0].RepoTags[0]' /srv/layout/manifest.json"));
+
+        var pods = new ArrayList<Container>();
+        var members = new ArrayList<Job>();
+        int user = Yaml.at(set, "spec.template.spec.securityContext.runAsUser").getAsInt();
+        for (int i = 0; i < Yaml.at(set, "spec.replicas").getAsInt(); i++) {
+            var name = Yaml.text(set, "metadata.name") + "-" + i;
+            pods.add(new Container(sandbox, i + 1, user).named(name + "." + domain));
+            members.add(start(pods.get(i), spec, name));
+            // The first one is alive without a quorum, and before the names of its peers resolve.
+            sandbox.awaitHealthy(members.get(i), probe(pods.get(i), spec, "startupProbe"));
+        }
+        assertThat(pods).hasSize(3);
+        for (int i = 0; i < pods.size(); i++) {
+            sandbox.awaitHealthy(members.get(i), probe(pods.get(i), spec, "livenessProbe"));
+            sandbox.awaitHealthy(members.get(i), probe(pods.get(i), spec, "readinessProbe"));
+        }
+
+        var tls = "--cacert=DIR/ca.crt --cert=DIR/tls.crt --key=DIR/tls.key --endpoints=https://db-cetera-"
+                .replace("DIR", "/etc/cetera/client");
+        assertThat(pods.get(0).etcdctl(tls + "1." + domain + ":2379 put key value"))
+                .isEqualTo("OK");
+        assertThat(pods.get(0).etcdctl(tls + "2." + domain + ":2379 get key")).isEqualTo("key\nvalue");
+        assertThat(pods.get(0)
+                        .etcdctl(tls + "0." + domain + ":2379 endpoint status --cluster")
+                        .lines())
+                .hasSize(3)
+                .allMatch(line -> line.contains(Releases.NEWEST.text()));
+    }
+
+    /// Does a kubelet's work for one pod.
+    private static Job start(Container pod, JsonElement spec, String name) throws Exception {
+        for (var mount : Yaml.list(spec, "volumeMounts")) {
+            var path = Yaml.text(mount, "mountPath");
+            var _ = Yaml.text(mount, "name").endsWith("-tls") ? pod.readOnly("/srv/secret", path) : pod.volume(path);
+        }
+        for (var variable : Yaml.list(spec, "env")) {
+            boolean literal = variable.getAsJsonObject().has("value");
+            pod.variable(Yaml.text(variable, "name"), literal ? Yaml.text(variable, "value") : name);
+        }
+        return pod.start(Stream.concat(Yaml.texts(spec, "command").stream(), Yaml.texts(spec, "args").stream())
+                .map(argument -> argument.replace("$(POD_NAME)", name))
+                .toList());
+    }
+
+    private static String probe(Container pod, JsonElement spec, String kind) {
+        var port = Yaml.list(spec, "ports").stream()
+                .filter(each -> Yaml.text(each, "name").equals(Yaml.text(spec, kind + ".httpGet.port")))
+                .findFirst()
+                .orElseThrow();
+        return "http://" + pod.address() + ":" + Yaml.at(port, "containerPort").getAsInt()
+                + Yaml.text(spec, kind + ".httpGet.path");
+    }
+}

@@ -1,0 +1,113 @@
+package dev.cetera.lab.interop.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.version.Releases;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The Debian package, installed beside `etcd-server`. systemd checks the units but does not run them: [#START_UNIT]
+/// applies their user, variables and command.
+@Tag("interop")
+class DebianInteropTest {
+    private static final String START_UNIT = """
+            shopt -s nullglob
+            unit=$(sed "s/%H/host/; s/%p/$1/" "/lib/systemd/system/$1.service" "/etc/systemd/system/$1.service.d"/*.conf)
+            values() { sed -n "s/^$1=//p" <<<"$unit"; }
+            export $(values Environment) NOTIFY_SOCKET=/run/notify
+            set -a
+            . "$(values EnvironmentFile | cut -c2-)"
+            eval exec setpriv --reuid="$(values User)" --regid="$(values User)" --clear-groups --no-new-privs \
+              "$(values ExecStart | tail -n 1)"
+            """;
+    private static final String RECEIVE_NOTIFICATION = """
+            umask 0
+            exec perl -MIO::Socket::UNIX -e '$| = 1; alarm 120;
+              $socket = IO::Socket::UNIX->new(Type => SOCK_DGRAM, Local => "/run/notify") or die $!;
+              print "listening\\n"; $socket->recv($message, 100); print $message; unlink "/run/notify"'
+            """;
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void lintianFindsNoErrorOrWarning() throws Exception {
+        var deb = Packages.file(".deb").toString();
+        assertThat(Job.run(evidence.directory(), "lintian", "--allow-root", "--fail-on", "error,warning", deb))
+                .doesNotContain("E: ", "W: ");
+    }
+
+    @Test
+    void servesAndKeepsItsDataWhenPurged() throws Exception {
+        var sandbox = installed();
+        assertThat(sandbox.run("systemd-analyze verify --man=no cetera.service 2>&1"))
+                .isEmpty();
+        sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
+        assertThat(sandbox.run("stat -c '%U %a' /var/lib/cetera")).isEqualTo("cetera 700");
+        assertThat(sandbox.run("dpkg --listfiles cetera")).contains("/man1/cetera.1.gz", "/man1/ceteractl.1.gz");
+
+        var member = start(sandbox, "cetera");
+        assertThat(sandbox.run("ceteractl put key value; ceteractl get key; ceteractl endpoint status"))
+                .startsWith("OK\nkey\nvalue\n")
+                .contains(Releases.NEWEST.text());
+        member.terminate();
+
+        assertThat(sandbox.run("""
+                systemctl --root=/ --quiet enable cetera.service
+                dpkg --purge cetera >&2
+                find /etc /usr/bin /usr/lib /usr/share -maxdepth 4 -name 'cetera*'
+                """)).isEmpty();
+        install(sandbox);
+        start(sandbox, "cetera");
+        assertThat(sandbox.run("ceteractl get key")).isEqualTo("key\nvalue");
+    }
+
+    @Test
+    void theDropInTakesOverTheDirectoryOfEtcdServerAndGivesItBack() throws Exception {
+        var sandbox = installed();
+        sandbox.run("mount -t tmpfs -o uid=$(id -u etcd),mode=700 empty /var/lib/etcd");
+        var go = start(sandbox, "etcd");
+        sandbox.run("etcdctl put first go");
+        go.terminate();
+
+        assertThat(sandbox.run("""
+                install -D -m 644 -t /etc/systemd/system/etcd.service.d /usr/share/cetera/replace-etcd.conf
+                systemd-analyze verify --man=no etcd.service 2>&1
+                """)).isEmpty();
+        var cetera = start(sandbox, "etcd");
+        assertThat(cetera.server().info().command().orElseThrow()).endsWith("/usr/lib/cetera/runtime/bin/java");
+        assertThat(sandbox.run("etcdctl put second cetera; etcdctl get first")).isEqualTo("OK\nfirst\ngo");
+        cetera.terminate();
+
+        sandbox.run("rm /etc/systemd/system/etcd.service.d/replace-etcd.conf");
+        start(sandbox, "etcd");
+        assertThat(sandbox.run("etcdctl get second")).isEqualTo("second\ncetera");
+    }
+
+    private Sandbox installed() throws Exception {
+        var sandbox = evidence.closing(new Sandbox(evidence.directory()));
+        install(sandbox);
+        return sandbox;
+    }
+
+    private static void install(Sandbox sandbox) throws Exception {
+        sandbox.run("dpkg --no-triggers --install \"$1\"", Packages.inSandbox(".deb"));
+    }
+
+    /// Starts a unit's command, and waits for its notification.
+    private static Job start(Sandbox sandbox, String unit) throws Exception {
+        var manager = sandbox.start(RECEIVE_NOTIFICATION);
+        Await.await(
+                "the notification socket",
+                Duration.ofMinutes(1),
+                () -> manager.log().contains("listening"));
+        var service = sandbox.start(START_UNIT, unit);
+        manager.exitCode();
+        assertThat(manager.log()).as(service.log()).contains("READY=1");
+        return service;
+    }
+}
