@@ -14,10 +14,14 @@ interface Registry extends AutoCloseable {
     /// The largest response that is read.
     int MAX_RESPONSE_BYTES = 4 << 20;
 
+    /// One member's entry.
+    ///
     /// @param id the member ID in hex
     /// @param urls `name=url[,name=url]`
     record Registration(String id, String urls) {}
 
+    /// All entries at one revision.
+    ///
     /// @param registrations in the order of their creation
     /// @param revision the v2 index or v3 revision at which they were read
     record Listing(List<Registration> registrations, long revision) {}

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The service behind `--discovery`: a directory of etcd's v2 keys API, with one key per member and the hidden key
@@ -110,7 +111,7 @@ final class V2Registry implements Registry {
         var registrations = children == null
                 ? List.<Registration>of()
                 : children.stream()
-                        .filter(Objects::nonNull)
+                        .<Node>flatMap(Stream::ofNullable)
                         .sorted(Comparator.comparingLong(Node::createdIndex))
                         .map(V2Registry::registration)
                         .filter(registration -> !registration.id().equals("_config"))

@@ -62,7 +62,7 @@ public final class DnsServer implements AutoCloseable {
             while (true) {
                 var packet = new DatagramPacket(new byte[512], 512);
                 socket.receive(packet);
-                var response = respond(ByteBuffer.wrap(packet.getData()));
+                var response = respond(packet.getData());
                 socket.send(new DatagramPacket(response.array(), response.position(), packet.getSocketAddress()));
             }
         } catch (IOException closed) {
@@ -70,11 +70,12 @@ public final class DnsServer implements AutoCloseable {
         }
     }
 
-    private ByteBuffer respond(ByteBuffer query) {
+    private ByteBuffer respond(byte[] bytes) {
+        var query = ByteBuffer.wrap(bytes);
         var labels = new StringBuilder();
         int at = HEADER_BYTES;
         for (int length = query.get(at); length > 0; length = query.get(at)) {
-            labels.append('.').append(new String(query.array(), at + 1, length, US_ASCII));
+            labels.append('.').append(new String(bytes, at + 1, length, US_ASCII));
             at += 1 + length;
         }
         var name = labels.substring(1);
@@ -86,7 +87,7 @@ public final class DnsServer implements AutoCloseable {
                 .putShort((short) 1)
                 .putShort((short) targets.size())
                 .putInt(0)
-                .put(query.array(), HEADER_BYTES, at + 5 - HEADER_BYTES);
+                .put(bytes, HEADER_BYTES, at + 5 - HEADER_BYTES);
         for (var target : targets) {
             response.putShort((short) (0xc000 | HEADER_BYTES)) // a pointer to the question's name
                     .putShort((short) TYPE_SRV)
