@@ -63,14 +63,14 @@ public final class DnsServer implements AutoCloseable {
                 var packet = new DatagramPacket(new byte[512], 512);
                 socket.receive(packet);
                 var response = respond(packet.getData());
-                socket.send(new DatagramPacket(response.array(), response.position(), packet.getSocketAddress()));
+                socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
             }
         } catch (IOException closed) {
             socket.close();
         }
     }
 
-    private ByteBuffer respond(byte[] bytes) {
+    private byte[] respond(byte[] bytes) {
         var query = ByteBuffer.wrap(bytes);
         var labels = new StringBuilder();
         int at = HEADER_BYTES;
@@ -102,7 +102,9 @@ public final class DnsServer implements AutoCloseable {
             }
             response.put((byte) 0);
         }
-        return response;
+        var encoded = new byte[response.position()];
+        response.get(0, encoded);
+        return encoded;
     }
 
     @Override
