@@ -71,7 +71,7 @@ public final class Discovery {
     }
 
     /// Returns the name that peers' certificates must have in place of their hosts, or "" for none. If any public CA is
-    /// trusted, only the domain's name shows that a forged SRV record has not led to somebody else's host.
+    /// trusted, only the domain's name shows that a forged SRV record has not led to a foreign host.
     public static String peerServerName(Config config) {
         var peers = config.security().peers();
         return peers.trust().isEmpty() && peers.authority().isEmpty() && !peers.auto()

@@ -40,7 +40,7 @@ public final class GrpcProxy implements AutoCloseable {
     /// The largest `--max-request-bytes` of a member.
     private static final int MAX_SEND_BYTES = 1_000_000_000;
 
-    /// What a client of etcd sends at most, unless it is told otherwise.
+    /// The default send limit of etcd's client.
     private static final int CLIENT_SEND_BYTES = 2 << 20;
 
     /// Runs from first to last.
