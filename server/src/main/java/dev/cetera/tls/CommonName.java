@@ -9,6 +9,12 @@ import javax.naming.ldap.LdapName;
 public final class CommonName {
     private CommonName() {}
 
+    /// Returns the common name of the first certificate in a PEM file, or the empty string.
+    public static String ofFile(String file) throws TlsException {
+        var certificates = Pem.certificates(file, Pem.blocks(Pem.read(file)));
+        return certificates.isEmpty() ? "" : of(certificates.getFirst());
+    }
+
     /// Empty when there is none; the last one when there are several, as in Go.
     public static String of(X509Certificate certificate) {
         var name = "";

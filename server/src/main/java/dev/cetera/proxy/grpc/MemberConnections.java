@@ -17,6 +17,8 @@ import dev.cetera.golang.GoJson;
 import dev.cetera.http.Response;
 import dev.cetera.logs.Log;
 import dev.cetera.proxy.grpc.call.Upstream;
+import dev.cetera.tls.CommonName;
+import dev.cetera.tls.TlsException;
 import io.grpc.Status;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,12 +89,28 @@ final class MemberConnections implements AutoCloseable {
         }
     }
 
+    /// Members take the common name as the user of every call without a token, so all clients would have its roles.
+    private static void requireNoCommonName(String file) {
+        String name;
+        try {
+            name = CommonName.ofFile(file);
+        } catch (TlsException unreadable) {
+            throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
+        }
+        if (!name.isEmpty()) {
+            throw new IllegalArgumentException("cert has non empty Common Name (" + name + "): " + file);
+        }
+    }
+
     private static @Nullable SSLContext tls(Settings flags) {
         var authorities = path(flags.text("cacert"));
         var certificate = path(flags.text("cert"));
         boolean unverified = flags.bool("insecure-skip-tls-verify");
         if (authorities == null && certificate == null && !unverified) {
             return null;
+        }
+        if (certificate != null) {
+            requireNoCommonName(certificate.toString());
         }
         var checks = unverified ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
         return TlsContexts.context(authorities, certificate, path(flags.text("key")), checks);
