@@ -43,6 +43,9 @@ class ProxyProgramTest {
 
     private static TestAuthority authority;
     private static TestAuthority.Signed identity;
+    /// The proxy's client certificate, which must have no common name.
+    private static TestAuthority.Signed proxyClient;
+
     private static RunningMember member;
 
     @AutoClose
@@ -52,6 +55,7 @@ class ProxyProgramTest {
     static void startMember(@TempDir Path dir) throws Exception {
         authority = new TestAuthority(dir, "ca");
         identity = authority.sign("identity", Wish.of("identity", "IP:127.0.0.1", "DNS:localhost", "DNS:" + DOMAIN));
+        proxyClient = authority.sign("proxy", Wish.of("", "IP:127.0.0.1"));
         member = new RunningMember(
                 dir.resolve("data"),
                 "--unsafe-no-fsync",
@@ -75,8 +79,8 @@ class ProxyProgramTest {
 
     private static CommandLine.Outcome.Proxy grpcProxy(String... flags) {
         var all = new ArrayList<>(List.of(flags));
-        all.addAll(
-                List.of("--cert=" + identity.certificate(), "--key=" + identity.key(), "--cacert=" + authority.file()));
+        all.addAll(List.of(
+                "--cert=" + proxyClient.certificate(), "--key=" + proxyClient.key(), "--cacert=" + authority.file()));
         return command("grpc-proxy", all.toArray(String[]::new));
     }
 
