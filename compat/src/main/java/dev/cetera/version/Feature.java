@@ -291,6 +291,36 @@ public enum Feature {
     /// Never stores the consistent index without its entry's changes.
     ATOMIC_CONSISTENT_INDEX(before("3.5.0").or(since("3.5.3"))),
 
+    /// Acknowledges a write only once it is in the WAL, even as the only member.
+    DURABLE_SINGLE_MEMBER(since("3.4.21", "3.5.5")),
+
+    /// A defragmentation never continues the temporary file of an interrupted one.
+    IGNORES_OLD_DEFRAG_FILE(since("3.3.19", "3.4.4")),
+
+    /// A defragmentation stores the consistent index with the changes that it commits.
+    DEFRAG_KEEPS_CONSISTENT_INDEX(before("3.5.0").or(since("3.5.6"))),
+
+    /// A defragmentation cannot overwrite a snapshot that is installed meanwhile.
+    DEFRAG_EXCLUDES_SNAPSHOT(since("3.4.38", "3.5.23", "3.6.5")),
+
+    /// Stores the consistent index with a change of users or roles.
+    APPLIES_AUTH_ENTRIES_ONCE(since("3.3.21", "3.4.8")),
+
+    /// The revision after a restart is at least that of a scheduled compaction.
+    KEEPS_COMPACTED_REVISION(since("3.4.32", "3.5.14")),
+
+    /// The promotion of a learner reaches the member's row in the backend.
+    STORES_PROMOTIONS(before("3.5.1").or(since("3.5.20"))),
+
+    /// The HashKV call.
+    HASH_KV(since("3.3.0")),
+
+    /// Status lists the active alarms.
+    STATUS_ALARMS(since("3.4.0")),
+
+    /// The Downgrade call.
+    DOWNGRADE_CALL(since("3.5.0")),
+
     /// A permission whose key range is empty is certain to be accepted at apply time. Later releases may reject it,
     /// and their auth revision then falls behind.
     EMPTY_PERMISSION_RANGE(before("3.4.0"));

@@ -2,6 +2,7 @@ package dev.cetera.version;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The known ways in which a patch release of etcd applies entries differently from the last patch release of the
@@ -22,6 +23,18 @@ public final class PatchDifferences {
             Map.entry(Feature.ATOMIC_CONSISTENT_INDEX, "can lose an applied entry in a crash"));
 
     private PatchDifferences() {}
+
+    /// Returns the permission checks of a release that were added in patch releases. Members with different checks can
+    /// diverge while authentication is enabled.
+    public static List<Feature> inPermissionChecks(Version release) {
+        return Stream.of(
+                        Feature.CHECKS_NESTED_TXN,
+                        Feature.CHECKS_TXN_PUT_OPTIONS,
+                        Feature.SKIPS_LEASE_KEYS_FOR_ROOT,
+                        Feature.CHECKS_PERMISSION_RANGE)
+                .filter(feature -> feature.in(release))
+                .toList();
+    }
 
     /// Describes the differences of a peer. There are none below cluster version 3.4.
     public static List<String> of(Version peer, @Nullable Version cluster) {

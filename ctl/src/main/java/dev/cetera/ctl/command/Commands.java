@@ -4,6 +4,7 @@ import dev.cetera.ctl.command.auth.AuthCommands;
 import dev.cetera.ctl.command.auth.RoleCommands;
 import dev.cetera.ctl.command.auth.UserCommands;
 import dev.cetera.ctl.command.cluster.CheckCommands;
+import dev.cetera.ctl.command.cluster.ClusterCommands;
 import dev.cetera.ctl.command.cluster.DowngradeCommands;
 import dev.cetera.ctl.command.cluster.EndpointCommands;
 import dev.cetera.ctl.command.cluster.MaintenanceCommands;
@@ -61,6 +62,7 @@ public final class Commands {
                     RoleCommands.ROLE,
                     CheckCommands.with(V2StoreCheckCommand.V2STORE),
                     DowngradeCommands.DOWNGRADE,
+                    ClusterCommands.CLUSTER,
                     SnapshotCommands.HASHKV,
                     Command.of(
                             "options",

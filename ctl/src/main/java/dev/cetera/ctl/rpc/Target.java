@@ -87,8 +87,7 @@ public record Target(
     }
 
     /// TLS for all endpoints but those that say `http://`, as soon as one of them asks for it; null for cleartext.
-    @Nullable
-    SSLContext security() {
+    public @Nullable SSLContext security() {
         boolean wanted = encryption.wanted() == TlsMode.UNLESS_HTTP
                 || endpoints.stream().map(EndpointAddress::parse).anyMatch(EndpointAddress::secure);
         if (!wanted) {

@@ -12,6 +12,10 @@ public enum ExitCode {
     BAD_FEATURE(4),
     INTERRUPTED(5),
     IO(6),
+    /// `cluster doctor` has found a warning, and nothing unsafe.
+    DOCTOR_WARNING(10),
+    /// `cluster doctor` has found something unsafe.
+    DOCTOR_UNSAFE(11),
     BAD_ARGUMENTS(128),
     /// Nobody reads what it prints. Shells show the same of a program that SIGPIPE has ended.
     UNREAD(141);

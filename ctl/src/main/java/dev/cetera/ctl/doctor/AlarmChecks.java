@@ -1,0 +1,103 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.ctl.doctor.MemberState.Sample;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.version.Feature;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.LongFunction;
+import java.util.regex.Pattern;
+
+/// Reports active alarms. It reads them from a status where the release has them there, because listing alarms needs a
+/// quorum and adds an entry to the raft log. Stateless.
+final class AlarmChecks {
+    private static final Pattern IN_STATUS =
+            Pattern.compile("(?:memberID:\\s*(\\d{1,20})\\s+)?alarm:\\s*(NOSPACE|CORRUPT)");
+
+    private AlarmChecks() {}
+
+    static void run(ClusterClient client, List<Sample> samples, Findings findings) {
+        var members = samples.stream().map(Sample::last).toList();
+        var source = members.stream()
+                .filter(member -> member.status() == null || !member.status().getIsLearner())
+                .max(Comparator.comparingLong(MemberState::appliedIndex))
+                .orElse(null);
+        if (source == null) {
+            return;
+        }
+        LongFunction<String> names = id -> members.stream()
+                .filter(member -> member.id() == id)
+                .map(MemberState::name)
+                .findFirst()
+                .orElse(id == 0 ? Findings.CLUSTER : Long.toHexString(id));
+        for (var alarm : alarms(client, source, findings)) {
+            report(alarm, names.apply(alarm.getMemberID()), source.revision(), findings);
+        }
+    }
+
+    private static List<AlarmMember> alarms(ClusterClient client, MemberState source, Findings findings) {
+        if (source.status() != null && Feature.STATUS_ALARMS.in(source.release())) {
+            return parse(source.status().getErrorsList());
+        }
+        if (source.lacksLeader()) {
+            findings.notChecked(Findings.CLUSTER, "alarms: listing them needs a leader", "");
+            return List.of();
+        }
+        try {
+            return client.call(source.endpoint(), MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+                    .getAlarmsList();
+        } catch (RpcException e) {
+            boolean denied = ClusterClient.isDenied(e);
+            findings.add(
+                    denied ? Severity.INFO : Severity.WARNING,
+                    Check.NOT_CHECKED,
+                    Findings.CLUSTER,
+                    "alarms: " + e.getMessage(),
+                    denied ? Remedies.USE_ROOT : "ceteractl alarm list");
+            return List.of();
+        }
+    }
+
+    private static List<AlarmMember> parse(List<String> errors) {
+        var alarms = new ArrayList<AlarmMember>();
+        for (var error : errors) {
+            var match = IN_STATUS.matcher(error);
+            if (match.find()) {
+                alarms.add(AlarmMember.newBuilder()
+                        .setMemberID(match.group(1) == null ? 0 : Long.parseUnsignedLong(match.group(1)))
+                        .setAlarm(AlarmType.valueOf(match.group(2)))
+                        .build());
+            }
+        }
+        return alarms;
+    }
+
+    /// @param revision the cluster's revision, for the remedy
+    static void report(AlarmMember alarm, String member, long revision, Findings findings) {
+        switch (alarm.getAlarm()) {
+            case CORRUPT ->
+                findings.add(
+                        Severity.UNSAFE,
+                        Check.ALARM_CORRUPT,
+                        member,
+                        "the CORRUPT alarm is active, so the cluster refuses requests for keys",
+                        (alarm.getMemberID() == 0
+                                        ? "# Replace the members whose hashes differ."
+                                        : Remedies.replace(alarm.getMemberID()))
+                                + "\nceteractl alarm disarm");
+            case NOSPACE ->
+                findings.add(
+                        findings.target() == null ? Severity.UNSAFE : Severity.WARNING,
+                        Check.ALARM_NOSPACE,
+                        member,
+                        "the NOSPACE alarm is active, so the cluster refuses writes",
+                        StorageChecks.reclaim(revision) + "\nceteractl alarm disarm");
+            case NONE, UNRECOGNIZED -> {}
+        }
+    }
+}

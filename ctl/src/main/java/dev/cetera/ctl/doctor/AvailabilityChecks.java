@@ -1,0 +1,52 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.ctl.doctor.MemberState.Sample;
+import java.util.List;
+
+/// Finds a lost quorum, and members that have no leader or lag behind. Stateless.
+final class AvailabilityChecks {
+    static final long MAX_LAG_ENTRIES = 1000;
+
+    private AvailabilityChecks() {}
+
+    static void run(int listedMembers, List<Sample> samples, Findings findings) {
+        if (samples.stream().allMatch(sample -> sample.last().lacksLeader())) {
+            noQuorum("no member has a leader; " + samples.size() + " of " + listedMembers + " respond", findings);
+            return;
+        }
+        // Each member has had time to apply what was committed at the first sample, however high the write rate is.
+        long committed = samples.stream()
+                .mapToLong(sample -> sample.first().committedIndex())
+                .max()
+                .orElse(0);
+        for (var sample : samples) {
+            var member = sample.last();
+            long lag = committed - member.appliedIndex();
+            if (member.lacksLeader()) {
+                findings.add(
+                        findings.unsafeWithTarget(),
+                        Check.MEMBER_ISOLATED,
+                        member.name(),
+                        "has no leader, although other members have one",
+                        "ceteractl member list  # check that its peer URLs are reachable, and read its log");
+            } else if (member.appliedIndex() > 0 && lag > MAX_LAG_ENTRIES) {
+                findings.add(
+                        Severity.WARNING,
+                        Check.MEMBER_LAGGING,
+                        member.name(),
+                        "is " + lag + " entries behind the cluster",
+                        "ceteractl endpoint status --cluster  # if it does not catch up, check its disk and network");
+            }
+        }
+    }
+
+    static void noQuorum(String message, Findings findings) {
+        findings.add(
+                Severity.UNSAFE,
+                Check.NO_QUORUM,
+                Findings.CLUSTER,
+                message,
+                "# Start the missing members. If a majority is lost for good, stop the others and run:\n"
+                        + "ceteractl cluster doctor --data-dir DIR1 --data-dir DIR2");
+    }
+}

@@ -1,0 +1,142 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.client.transport.EndpointAddress;
+import dev.cetera.ctl.doctor.MemberDiscovery.Members;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/// Finds certificates that have expired or soon will: those that members present on their client and peer URLs, and
+/// those of `--cert` and `--cacert`. Stateless.
+final class CertificateCheck {
+    private static final Duration WARNING_PERIOD = Duration.ofDays(30);
+    private static final int TIMEOUT_MILLIS = 2000;
+
+    private CertificateCheck() {}
+
+    static void run(ClusterClient client, Members members, Instant now, Findings findings) throws InterruptedException {
+        var owners = new LinkedHashMap<String, String>();
+        for (var member : members.listed()) {
+            var urls = new ArrayList<>(member.getPeerURLsList());
+            var reached = members.reached().stream()
+                    .filter(each -> each.id() == member.getID())
+                    .findFirst();
+            if (reached.isEmpty()) {
+                urls.addAll(member.getClientURLsList());
+            } else if (client.http().isSecure(reached.get().endpoint())) {
+                urls.add("https://"
+                        + EndpointAddress.parse(reached.get().endpoint()).authority());
+            }
+            urls.stream()
+                    .filter(url -> url.startsWith("https://"))
+                    .forEach(url -> owners.putIfAbsent(url, MemberDiscovery.name(member)));
+        }
+        var chains = ClusterClient.parallel(owners.keySet(), CertificateCheck::presentedAt)
+                .iterator();
+        owners.forEach((url, member) -> {
+            var chain = chains.next();
+            if (chain.isEmpty()
+                    && members.reached().stream().anyMatch(each -> each.name().equals(member))) {
+                findings.notChecked(member, "the certificate of " + url + ": no TLS response from this host", "");
+            }
+            chain.forEach(certificate -> judge(member, url, certificate, now, findings));
+        });
+        var encryption = client.target().encryption();
+        read(encryption.certificate()).forEach(each -> judge(Findings.CLUSTER, "--cert", each, now, findings));
+        // A bundle may keep an old CA beside its successor.
+        read(encryption.authorities()).stream()
+                .max(Comparator.comparing(X509Certificate::getNotAfter))
+                .ifPresent(each -> judge(Findings.CLUSTER, "--cacert", each, now, findings));
+    }
+
+    private static void judge(
+            String member, String source, X509Certificate certificate, Instant now, Findings findings) {
+        var end = certificate.getNotAfter().toInstant();
+        // Short-lived certificates are renewed automatically, usually after two thirds of their lifetime.
+        var quarter =
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(4);
+        var period = quarter.compareTo(WARNING_PERIOD) < 0 ? quarter : WARNING_PERIOD;
+        if (now.isBefore(end.minus(period))) {
+            return;
+        }
+        boolean expired = now.isAfter(end);
+        findings.add(
+                expired ? Severity.UNSAFE : Severity.WARNING,
+                Check.CERTIFICATE_EXPIRY,
+                member,
+                "the certificate \"" + certificate.getSubjectX500Principal().getName() + "\" of " + source
+                        + (expired ? " expired at " : " expires at ") + end,
+                "# Renew it and replace its file. With kubeadm:\nkubeadm certs renew all");
+    }
+
+    private static List<X509Certificate> read(@Nullable Path file) {
+        if (file == null) {
+            return List.of();
+        }
+        try (var in = Files.newInputStream(file)) {
+            return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (IOException | CertificateException _) {
+            // The file is unused, or the connection would have failed.
+            return List.of();
+        }
+    }
+
+    /// Returns the chain that a server presents; empty if it presents none. The handshake is aborted at that point, so
+    /// no client certificate is needed and nothing is sent to a server that has not been verified.
+    private static List<X509Certificate> presentedAt(String url) {
+        var recorder = new ChainRecorder();
+        try (var socket = new Socket()) {
+            var address = EndpointAddress.parse(url);
+            socket.connect(new InetSocketAddress(address.host(), address.port()), TIMEOUT_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            var context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[] {recorder}, null);
+            try (var tls =
+                    (SSLSocket) context.getSocketFactory().createSocket(socket, address.host(), address.port(), true)) {
+                tls.startHandshake();
+            }
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException _) {
+            // Expected: the recorder rejects every chain.
+        }
+        return recorder.chain;
+    }
+
+    private static final class ChainRecorder implements X509TrustManager {
+        private List<X509Certificate> chain = List.of();
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] presented, String type) throws CertificateException {
+            chain = List.of(presented);
+            throw new CertificateException("only the certificate was needed");
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] presented, String type) throws CertificateException {
+            throw new CertificateException("not a server");
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.ctl.rpc.Target;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Examines a cluster and returns its findings, the most severe first, without printing anything. Stateless: each call
+/// opens its own connections and closes them.
+public final class Doctor {
+    private Doctor() {}
+
+    /// Examines the live cluster that a session's flags name.
+    ///
+    /// @param target the release that the cluster is to change to; null to judge only its health
+    /// @throws CommandException if no endpoint responds, or the credentials are rejected or missing
+    public static List<Finding> examine(Session session, @Nullable Version target)
+            throws CommandException, IOException, InterruptedException {
+        return examine(session.target(), session.timeout(), target);
+    }
+
+    /// As above, for callers on other threads than the session's. Each member hashes its whole key history, so this
+    /// should not be called at short intervals.
+    ///
+    /// @param timeout the limit of each request
+    public static List<Finding> examine(Target cluster, Duration timeout, @Nullable Version target)
+            throws CommandException, InterruptedException {
+        var findings = new Findings(target);
+        try (var client = ClusterClient.connect(cluster, timeout)) {
+            var members = new MemberDiscovery(client, findings).discover();
+            if (!members.reached().isEmpty()) {
+                var hashes = HashCheck.run(client, members.reached(), findings);
+                var samples = client.sampleAgain(members.reached(), findings);
+                AvailabilityChecks.run(members.listed().size(), samples, findings);
+                ConsistencyChecks.run(samples, findings);
+                AlarmChecks.run(client, samples, findings);
+                samples.forEach(sample -> StorageChecks.run(
+                        sample.last(), hashes.get(sample.last().id()), findings));
+                ReleaseChecks.run(client, members, findings);
+            }
+            CertificateCheck.run(client, members, Instant.now(), findings);
+        }
+        return findings.sorted();
+    }
+}

@@ -1,0 +1,58 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Collects the findings of one examination, and holds the target release on which their severity depends. Confined to
+/// one thread.
+final class Findings {
+    /// The member name of a finding about the whole cluster.
+    static final String CLUSTER = "";
+
+    private final Set<Finding> all = new LinkedHashSet<>();
+    private final @Nullable Version target;
+
+    Findings(@Nullable Version target) {
+        this.target = target;
+    }
+
+    @Nullable
+    Version target() {
+        return target;
+    }
+
+    /// Returns false without a target.
+    boolean targetHas(Feature feature) {
+        return feature.in(target);
+    }
+
+    /// Returns false without a target.
+    boolean targetLacks(Feature feature) {
+        return target != null && !feature.in(target);
+    }
+
+    /// The severity of a problem that a cluster can run with, but that prevents any change of release.
+    Severity unsafeWithTarget() {
+        return target == null ? Severity.WARNING : Severity.UNSAFE;
+    }
+
+    void add(Severity severity, Check check, String member, String message, String remedy) {
+        all.add(new Finding(severity, check.id(), member, message, remedy));
+    }
+
+    void notChecked(String member, String message, String remedy) {
+        add(Severity.INFO, Check.NOT_CHECKED, member, message, remedy);
+    }
+
+    /// Returns the findings, the most severe first, and otherwise in the order of their addition.
+    List<Finding> sorted() {
+        return all.stream()
+                .sorted(Comparator.comparing(Finding::severity).reversed())
+                .toList();
+    }
+}

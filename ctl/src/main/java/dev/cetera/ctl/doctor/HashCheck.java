@@ -1,0 +1,187 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.api.etcdserverpb.StatusRequest;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.version.Feature;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Compares the hashes of the members' key histories. Hashes are comparable only for the same revision and the same
+/// compacted revision. A compaction in progress can make them incomparable or briefly different, so anything but
+/// agreement is requested again, a bounded number of times. Stateless.
+final class HashCheck {
+    private static final int ATTEMPTS = 3;
+
+    /// One member's hash.
+    record Hashed(long id, String name, KvHash hash) {
+        List<Long> range() {
+            return List.of(hash.revision(), hash.compactRevision());
+        }
+    }
+
+    private record Result(
+            MemberState member,
+            @Nullable KvHash hash,
+            @Nullable RpcException failure) {
+        boolean isTransient() {
+            return failure != null && ClusterClient.is(failure, Refusal.COMPACTED, Refusal.FUTURE_REVISION);
+        }
+    }
+
+    private HashCheck() {}
+
+    /// Returns the hashes that members reported, by member ID.
+    static Map<Long, KvHash> run(ClusterClient client, List<MemberState> reached, Findings findings)
+            throws InterruptedException {
+        var members = hashable(reached, findings);
+        var hashes = new ArrayList<Hashed>();
+        for (int attempt = 1; attempt <= ATTEMPTS && !members.isEmpty(); attempt++) {
+            long revision = commonRevision(client, members);
+            hashes.clear();
+            var remaining = new ArrayList<MemberState>();
+            for (var result : ClusterClient.parallel(members, member -> hash(client, member, revision))) {
+                if (result.hash() != null) {
+                    hashes.add(new Hashed(result.member().id(), result.member().name(), result.hash()));
+                }
+                if (result.failure() == null || (result.isTransient() && attempt < ATTEMPTS)) {
+                    remaining.add(result.member());
+                } else {
+                    reportFailure(result.member(), result.failure(), findings);
+                }
+            }
+            members = remaining;
+            if (hashes.size() == members.size()
+                    && hashes.stream().map(Hashed::hash).distinct().count() <= 1) {
+                break;
+            }
+            ClusterClient.pause();
+        }
+        compare(hashes, findings);
+        var byId = new HashMap<Long, KvHash>();
+        hashes.forEach(hashed -> byId.put(hashed.id(), hashed.hash()));
+        return byId;
+    }
+
+    private static List<MemberState> hashable(List<MemberState> reached, Findings findings) {
+        var members = new ArrayList<MemberState>();
+        for (var member : reached) {
+            if (member.release() != null && !Feature.HASH_KV.in(member.release())) {
+                findings.notChecked(
+                        Findings.CLUSTER,
+                        "hashes and compaction: etcd " + member.release().shortText() + " has no HashKV call",
+                        Remedies.EXAMINE_DIRECTORY);
+            } else if (member.status() != null && member.status().getIsLearner()) {
+                findings.notChecked(member.name(), "its hash: a learner does not report one", "");
+            } else {
+                members.add(member);
+            }
+        }
+        return members;
+    }
+
+    /// Returns the highest revision that all members have, or 0 for the latest if they were all at the same one twice.
+    /// An idle cluster is often compacted at its latest revision, which some releases refuse to hash by number.
+    private static long commonRevision(ClusterClient client, List<MemberState> members) throws InterruptedException {
+        var revisions = ClusterClient.parallel(members, member -> revision(client, member));
+        long lowest = revisions.stream().mapToLong(Long::longValue).min().orElse(0);
+        boolean idle = members.stream().allMatch(member -> member.revision() == lowest)
+                && revisions.stream().allMatch(revision -> revision == lowest);
+        return idle ? 0 : lowest;
+    }
+
+    private static long revision(ClusterClient client, MemberState member) {
+        try {
+            return client.call(member.endpoint(), MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+                    .getHeader()
+                    .getRevision();
+        } catch (RpcException _) {
+            return member.revision();
+        }
+    }
+
+    private static Result hash(ClusterClient client, MemberState member, long revision) {
+        try {
+            var request = HashKVRequest.newBuilder().setRevision(revision).build();
+            var response = client.call(member.endpoint(), MaintenanceGrpc.getHashKVMethod(), request);
+            long hashed = revision == 0 ? response.getHeader().getRevision() : revision;
+            return new Result(member, new KvHash(response.getHash(), hashed, response.getCompactRevision()), null);
+        } catch (RpcException e) {
+            return new Result(member, null, e);
+        }
+    }
+
+    private static void reportFailure(MemberState member, RpcException failure, Findings findings) {
+        if (ClusterClient.isDenied(failure)) {
+            findings.notChecked(Findings.CLUSTER, "hashes: only root may request them", Remedies.USE_ROOT);
+        } else if (ClusterClient.is(failure, Refusal.NOT_SUPPORTED_FOR_LEARNER)) {
+            findings.notChecked(member.name(), "its hash: a learner does not report one", "");
+        } else {
+            findings.add(
+                    Severity.WARNING,
+                    Check.NOT_CHECKED,
+                    member.name(),
+                    "its hash: " + failure.getMessage(),
+                    "ceteractl cluster doctor --command-timeout 1m");
+        }
+    }
+
+    /// Reports the members whose hash differs from that of a majority, or all hashes if there is no majority.
+    static void compare(List<Hashed> hashes, Findings findings) {
+        var groups = hashes.stream().collect(Collectors.groupingBy(Hashed::range));
+        if (groups.size() > 1) {
+            findings.notChecked(
+                    Findings.CLUSTER,
+                    "hashes of members with different histories: "
+                            + ConsistencyChecks.differences(
+                                    hashes,
+                                    Hashed::name,
+                                    each -> "revisions "
+                                            + Math.max(1, each.hash().compactRevision()) + " to "
+                                            + each.hash().revision()),
+                    "");
+        }
+        groups.values().forEach(group -> compareGroup(group, findings));
+    }
+
+    private static void compareGroup(List<Hashed> group, Findings findings) {
+        var values = ConsistencyChecks.differences(
+                group,
+                Hashed::name,
+                each -> Integer.toUnsignedString(each.hash().hash()));
+        if (values.isEmpty()) {
+            return;
+        }
+        long revision = group.getFirst().hash().revision();
+        var detail = " up to revision " + revision + ": hash " + values;
+        var counts =
+                group.stream().collect(Collectors.groupingBy(each -> each.hash().hash(), Collectors.counting()));
+        var minority = group.stream()
+                .filter(each -> 2 * counts.getOrDefault(each.hash().hash(), 0L) <= group.size())
+                .toList();
+        if (minority.size() == group.size()) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.HASH_MISMATCH,
+                    Findings.CLUSTER,
+                    "members have different keys, and no majority agrees," + detail,
+                    "ceteractl snapshot save member.db  # from each member; restore the cluster from the correct one");
+            return;
+        }
+        for (var each : minority) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.HASH_MISMATCH,
+                    each.name(),
+                    "its keys differ from those of the majority" + detail,
+                    Remedies.replace(each.id()));
+        }
+    }
+}

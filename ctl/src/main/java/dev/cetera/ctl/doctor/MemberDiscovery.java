@@ -1,0 +1,154 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.ctl.doctor.ClusterClient.Probe;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/// Finds the members of a cluster from the given endpoints, and reports those that cannot be reached. A member is
+/// identified by the ID in its responses, so a given endpoint can replace an advertised URL that does not work from
+/// this
+/// host. Confined to one thread.
+record MemberDiscovery(ClusterClient client, Findings findings) {
+    /// @param listed the member list of the most advanced given endpoint; empty if none returned one
+    record Members(List<Member> listed, List<MemberState> reached) {}
+
+    Members discover() throws CommandException, InterruptedException {
+        var given = ClusterClient.parallel(
+                client.target().endpoints().stream().distinct().toList(), client::probe);
+        var source = states(given).stream()
+                .filter(state -> !state.members().isEmpty())
+                .max(Comparator.comparingLong(MemberState::appliedIndex))
+                .orElse(null);
+        if (source == null) {
+            return withoutMemberList(given);
+        }
+        if (!client.loginFailure().isEmpty()) {
+            findings.notChecked(
+                    Findings.CLUSTER, "logging in failed, so no credentials were sent: " + client.loginFailure(), "");
+        }
+        var advertised = source.members().stream()
+                .flatMap(member -> member.getClientURLsList().stream())
+                .distinct()
+                .filter(url -> !isProbed(url, given, source.members()))
+                .toList();
+        var probes = new ArrayList<>(ClusterClient.parallel(advertised, client::probe));
+        probes.addAll(given);
+        for (var state : states(given)) {
+            if (!sameCluster(source, state)) {
+                findings.add(
+                        Severity.UNSAFE,
+                        Check.CLUSTER_ID_MISMATCH,
+                        Findings.CLUSTER,
+                        state.endpoint() + " and " + source.endpoint() + " belong to different clusters",
+                        "ceteractl endpoint status -w json  # compare cluster_id, and correct --endpoints or replace the member");
+            }
+        }
+        var reached = new ArrayList<MemberState>();
+        for (var member : source.members()) {
+            states(probes).stream()
+                    .filter(state -> sameCluster(source, state) && isMember(state, member))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            state -> reached.add(state.named(member.getID(), name(member))),
+                            () -> missing(member, probes));
+        }
+        reached.forEach(this::reportHidden);
+        return new Members(source.members(), reached);
+    }
+
+    /// Whether a URL was given, or belongs to a member that responded at a given endpoint. In the second case the URL
+    /// may not be routable from this host, and waiting for it would gain nothing.
+    private static boolean isProbed(String url, List<Probe> given, List<Member> members) {
+        return given.stream().anyMatch(probe -> probe.endpoint().equals(url))
+                || members.stream()
+                        .filter(member -> member.getClientURLsList().contains(url))
+                        .allMatch(member -> states(given).stream().anyMatch(state -> isMember(state, member)));
+    }
+
+    private static List<MemberState> states(List<Probe> probes) {
+        return probes.stream().map(Probe::state).filter(Objects::nonNull).toList();
+    }
+
+    private static boolean isMember(MemberState state, Member member) {
+        return state.id() == 0 ? member.getClientURLsList().contains(state.endpoint()) : state.id() == member.getID();
+    }
+
+    private static boolean sameCluster(MemberState one, MemberState other) {
+        return one.status() == null
+                || other.status() == null
+                || one.status().getHeader().getClusterId()
+                        == other.status().getHeader().getClusterId();
+    }
+
+    static String name(Member member) {
+        return member.getName().isEmpty() ? Long.toHexString(member.getID()) : member.getName();
+    }
+
+    /// With authentication, a cluster without a quorum cannot be logged in to. Its metrics still show the cause.
+    private Members withoutMemberList(List<Probe> given) throws CommandException {
+        var states = states(given);
+        if (states.isEmpty()) {
+            throw new CommandException(
+                    ExitCode.BAD_CONNECTION,
+                    "no endpoint responds; use --data-dir to examine stopped members ("
+                            + given.stream().map(Probe::failure).collect(Collectors.joining("; ")) + ")");
+        }
+        if (states.stream().allMatch(MemberState::lacksLeader)) {
+            AvailabilityChecks.noQuorum("no endpoint has a leader or returns the member list", findings);
+            return new Members(List.of(), List.of());
+        }
+        throw new CommandException(
+                ExitCode.BAD_CONNECTION,
+                client.loginFailure().isEmpty()
+                        ? "no endpoint returns the member list; it needs a voting member, and --user if authentication is enabled"
+                        : "cannot log in: " + client.loginFailure());
+    }
+
+    private void missing(Member member, List<Probe> probes) {
+        if (member.getClientURLsCount() == 0 && member.getName().isEmpty()) {
+            findings.add(
+                    findings.unsafeWithTarget(),
+                    Check.MEMBER_NOT_STARTED,
+                    name(member),
+                    "was added with the peer URLs " + String.join(",", member.getPeerURLsList())
+                            + " but has never started",
+                    Remedies.remove(member.getID()) + "  # or start it");
+            return;
+        }
+        var causes = probes.stream()
+                .filter(probe -> member.getClientURLsList().contains(probe.endpoint()))
+                .map(probe -> probe.state() == null ? probe.failure() : probe.endpoint() + ": another member responds")
+                .collect(Collectors.joining("; "));
+        unreachable(member.getID(), name(member), causes.isEmpty() ? "it advertises no client URL" : causes, findings);
+    }
+
+    static void unreachable(long id, String name, String cause, Findings findings) {
+        findings.add(
+                findings.unsafeWithTarget(),
+                Check.MEMBER_UNREACHABLE,
+                name,
+                cause,
+                "# Start it, or add its address to --endpoints. If it is lost for good:\n" + Remedies.remove(id));
+    }
+
+    private void reportHidden(MemberState member) {
+        if (member.status() == null) {
+            findings.notChecked(
+                    member.name(),
+                    "this user may not read its status; its metrics were used instead",
+                    Remedies.USE_ROOT);
+        }
+        if (member.metrics().samples().isEmpty()) {
+            findings.notChecked(
+                    member.name(),
+                    "disk latency and auth revision: " + member.endpoint() + " does not serve /metrics",
+                    "");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.version.Version;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What a reachable member reported at one moment. Immutable.
+///
+/// @param name the name in findings
+/// @param status null if the caller may not request it; the metrics then supply what they can
+/// @param members its own member list; empty if it did not return one, as a learner does not
+record MemberState(
+        long id, String name, String endpoint, @Nullable StatusResponse status, Metrics metrics, List<Member> members) {
+    MemberState named(long memberId, String memberName) {
+        return new MemberState(memberId, memberName, endpoint, status, metrics, members);
+    }
+
+    @Nullable
+    Version release() {
+        if (status != null) {
+            return Version.parse(status.getVersion());
+        }
+        var prefix = "etcd_server_version{server_version=\"";
+        return metrics.samples().keySet().stream()
+                .filter(name -> name.startsWith(prefix))
+                .findFirst()
+                .map(name -> Version.parse(name.substring(prefix.length()).replace("\"}", "")))
+                .orElse(null);
+    }
+
+    /// Returns false if that is unknown.
+    boolean lacksLeader() {
+        return status != null
+                ? status.getLeader() == 0
+                : metrics.value("etcd_server_has_leader").orElse(1) == 0;
+    }
+
+    /// Returns 0 if it is unknown.
+    long committedIndex() {
+        return status != null
+                ? status.getRaftIndex()
+                : metrics.value("etcd_server_proposals_committed_total").orElse(0);
+    }
+
+    /// Returns 0 if it is unknown. Before 3.4, `raftIndex` is the applied index.
+    long appliedIndex() {
+        if (status == null) {
+            return metrics.value("etcd_server_proposals_applied_total").orElse(0);
+        }
+        return status.getRaftAppliedIndex() != 0 ? status.getRaftAppliedIndex() : status.getRaftIndex();
+    }
+
+    /// Returns 0 if it is unknown.
+    long revision() {
+        return status != null
+                ? status.getHeader().getRevision()
+                : metrics.value("etcd_debugging_mvcc_current_revision").orElse(0);
+    }
+
+    /// Returns 0 if it is unknown.
+    long authRevision() {
+        return metrics.value("etcd_debugging_auth_revision").orElse(0);
+    }
+
+    /// Two states of one member. A difference between members counts only if both states show it, because members are
+    /// not sampled at the same instant.
+    record Sample(MemberState first, MemberState last) {}
+}

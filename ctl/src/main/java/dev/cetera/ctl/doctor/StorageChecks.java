@@ -1,0 +1,111 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.golang.GoHumanize;
+import dev.cetera.mvcc.KvHash;
+import org.jspecify.annotations.Nullable;
+
+/// Judges a member's space against its quota, its compaction and its disk latency. Stateless.
+final class StorageChecks {
+    static final long DEFAULT_QUOTA_BYTES = 2L << 30;
+
+    private static final int QUOTA_WARNING_PERCENT = 80;
+    private static final long MIN_FRAGMENTED_BYTES = 100_000_000;
+    private static final long MAX_HISTORY_REVISIONS = 100_000;
+    private static final long MIN_LATENCY_SAMPLES = 100;
+
+    private StorageChecks() {}
+
+    /// @param hash null if the member reported none
+    static void run(MemberState member, @Nullable KvHash hash, Findings findings) {
+        var metrics = member.metrics();
+        var status = member.status();
+        long size = status != null
+                ? status.getDbSize()
+                : metrics.value("etcd_mvcc_db_total_size_in_bytes").orElse(0);
+        long inUse = status != null && status.getDbSizeInUse() > 0
+                ? status.getDbSizeInUse()
+                : metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes").orElse(0);
+        long quota = status != null && status.getDbSizeQuota() != 0
+                ? status.getDbSizeQuota()
+                : metrics.value("etcd_server_quota_backend_bytes").orElse(0);
+        quota(member.name(), size, quota, member.revision(), findings);
+        if (inUse > 0 && size - inUse > Math.max(inUse, MIN_FRAGMENTED_BYTES)) {
+            findings.add(
+                    Severity.INFO,
+                    Check.FRAGMENTATION,
+                    member.name(),
+                    "only " + GoHumanize.bytes(inUse) + " of its backend's " + GoHumanize.bytes(size) + " are in use",
+                    "ceteractl defrag --endpoints " + Remedies.quote(member.endpoint()));
+        }
+        // Go's metric is 0 from a restart to the next compaction in some releases, so 0 says nothing.
+        long compacted = hash != null
+                ? hash.compactRevision()
+                : metrics.value("etcd_debugging_mvcc_compact_revision").orElse(0);
+        if (hash != null || compacted > 0) {
+            compaction(member.name(), member.revision(), compacted, percent(size, quota), findings);
+        }
+        latency(member, "WAL fsyncs", "etcd_disk_wal_fsync_duration_seconds", 128, findings);
+        latency(member, "backend commits", "etcd_disk_backend_commit_duration_seconds", 256, findings);
+    }
+
+    /// @param quota 0 if it is unknown, and negative if there is none
+    static void quota(String member, long size, long quota, long revision, Findings findings) {
+        long percent = percent(size, quota);
+        if (percent >= QUOTA_WARNING_PERCENT) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.QUOTA,
+                    member,
+                    "its backend has " + GoHumanize.bytes(size) + ", " + percent + "% of the "
+                            + (quota == 0
+                                    ? "default quota; the configured one is not visible"
+                                    : "quota of " + GoHumanize.bytes(quota)),
+                    reclaim(revision) + "  # or raise --quota-backend-bytes");
+        }
+    }
+
+    static long percent(long size, long quota) {
+        return quota < 0 ? 0 : size * 100 / (quota == 0 ? DEFAULT_QUOTA_BYTES : quota);
+    }
+
+    static String reclaim(long revision) {
+        return compact(revision) + "\nceteractl defrag --cluster";
+    }
+
+    private static String compact(long revision) {
+        return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION");
+    }
+
+    /// A busy cluster has a long history even with regular compactions. That matters only once it takes much space.
+    ///
+    /// @param compacted not positive if there was never a compaction
+    static void compaction(String member, long revision, long compacted, long quotaPercent, Findings findings) {
+        long history = revision - Math.max(0, compacted);
+        if (history > MAX_HISTORY_REVISIONS && (compacted <= 0 || quotaPercent >= 50)) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.NO_COMPACTION,
+                    member,
+                    "keeps " + history + " revisions"
+                            + (compacted <= 0 ? " and has never been compacted" : " since its last compaction"),
+                    compact(revision) + "  # and set --auto-compaction-retention");
+        }
+    }
+
+    /// @param limitMillis a bucket boundary of the histogram
+    private static void latency(MemberState member, String what, String histogram, int limitMillis, Findings findings) {
+        long count = member.metrics().value(histogram + "_count").orElse(0);
+        long slow = count
+                - member.metrics()
+                        .value(histogram + "_bucket{le=\"0." + limitMillis + "\"}")
+                        .orElse(count);
+        if (count >= MIN_LATENCY_SAMPLES && slow * 100 > count) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.SLOW_DISK,
+                    member.name(),
+                    slow + " of its " + count + " " + what + " since its start took over " + limitMillis + " ms",
+                    "iostat -x 1  # on its host; give the data directory a faster or dedicated disk");
+        }
+    }
+}

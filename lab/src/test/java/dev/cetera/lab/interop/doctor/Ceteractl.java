@@ -1,0 +1,127 @@
+package dev.cetera.lab.interop.doctor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import dev.cetera.ctl.Ctl;
+import dev.cetera.ctl.doctor.Finding;
+import dev.cetera.ctl.doctor.Severity;
+import dev.cetera.ctl.session.Terminal;
+import dev.cetera.lab.cluster.Member;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/// Runs ceteractl in this process, with fixed global flags. Arguments are separated by spaces. Immutable.
+record Ceteractl(List<String> globalFlags) {
+    /// For commands on files.
+    static final Ceteractl OFFLINE = new Ceteractl(List.of());
+
+    record Result(int code, String out, String err) {}
+
+    /// The JSON output of the doctor.
+    record Report(List<Finding> findings) {
+        /// Returns `SEVERITY check member` of each warning and each unsafe finding.
+        List<String> problems() {
+            return findings.stream()
+                    .filter(finding -> finding.severity() != Severity.INFO)
+                    .map(finding -> (finding.severity() + " " + finding.check() + " " + finding.member()).strip())
+                    .toList();
+        }
+
+        /// Returns the problems without those that depend on the installed patch releases and on this machine's disk.
+        List<String> faults() {
+            return problems().stream()
+                    .filter(problem -> !problem.matches("WARNING (patch-bugs|upgrade-path|slow-disk) .*"))
+                    .toList();
+        }
+
+        List<Finding> of(String check) {
+            return findings.stream()
+                    .filter(finding -> finding.check().equals(check))
+                    .toList();
+        }
+
+        List<String> messages(String check) {
+            return of(check).stream().map(Finding::message).toList();
+        }
+    }
+
+    static Ceteractl at(Member member) {
+        return new Ceteractl(
+                List.of("--endpoints=" + member.endpoint(), "--dial-timeout=20s", "--command-timeout=20s"));
+    }
+
+    Ceteractl with(String... flags) {
+        var all = new ArrayList<>(globalFlags);
+        all.addAll(List.of(flags));
+        return new Ceteractl(all);
+    }
+
+    Result run(String arguments) {
+        return run(Map.of(), globalFlags, arguments);
+    }
+
+    /// Returns the output of a command that must succeed.
+    String ok(String arguments) {
+        return succeeded(run(arguments));
+    }
+
+    static String v2(Member member, String arguments) {
+        var flags = List.of("--endpoints=" + member.endpoint(), "--timeout=20s", "--total-timeout=20s");
+        return succeeded(run(Map.of("ETCDCTL_API", "2"), flags, arguments));
+    }
+
+    private static String succeeded(Result result) {
+        assertThat(result.code()).as("%s", result).isZero();
+        return result.out();
+    }
+
+    /// Runs the doctor, and checks that its status and exit code match its findings.
+    Report doctor(String arguments) {
+        var result = run("cluster doctor -w json " + arguments);
+        assertThat(result.err()).isEmpty();
+        var json = JsonParser.parseString(result.out()).getAsJsonObject();
+        var findings = new ArrayList<Finding>();
+        for (var element : json.getAsJsonArray("findings")) {
+            var finding = element.getAsJsonObject();
+            findings.add(new Finding(
+                    Severity.valueOf(finding.get("severity").getAsString().toUpperCase(Locale.ROOT)),
+                    finding.get("check").getAsString(),
+                    finding.get("member").getAsString(),
+                    finding.get("message").getAsString(),
+                    finding.get("remedy").getAsString()));
+        }
+        assertThat(json.get("status").getAsString() + " " + result.code())
+                .isEqualTo(
+                        switch (Severity.highest(findings)) {
+                            case INFO -> "healthy 0";
+                            case WARNING -> "warning 10";
+                            case UNSAFE -> "unsafe 11";
+                        });
+        return new Report(findings);
+    }
+
+    private static Result run(Map<String, String> environment, List<String> flags, String arguments) {
+        var out = new ByteArrayOutputStream();
+        var err = new ByteArrayOutputStream();
+        var terminal = new Terminal(
+                InputStream.nullInputStream(),
+                new PrintStream(out, false, UTF_8),
+                new PrintStream(err, true, UTF_8),
+                environment,
+                Optional::empty,
+                _ -> {},
+                () -> 80);
+        var words = new ArrayList<>(flags);
+        words.addAll(List.of(arguments.strip().split(" +", -1)));
+        int code = new Ctl(terminal).run(words);
+        return new Result(code, out.toString(UTF_8), err.toString(UTF_8));
+    }
+}
