@@ -9,6 +9,7 @@ module dev.cetera.api {
 
     exports dev.cetera.api;
     exports dev.cetera.api.authpb;
+    exports dev.cetera.api.ceterapb;
     exports dev.cetera.api.etcdserverpb;
     exports dev.cetera.api.leasepb;
     exports dev.cetera.api.membershippb;

@@ -126,7 +126,10 @@ public enum Refusal {
             Code.FAILED_PRECONDITION, "etcdserver: the Downgrade call needs cluster version 3.6 or higher"),
 
     /// A learner does not serve the call. From etcd 3.6 on it is sent as `FAILED_PRECONDITION`.
-    NOT_SUPPORTED_FOR_LEARNER(Code.UNAVAILABLE, "etcdserver: rpc not supported for learner");
+    NOT_SUPPORTED_FOR_LEARNER(Code.UNAVAILABLE, "etcdserver: rpc not supported for learner"),
+
+    /// Cetera's own: the target of a change of release is not one that the member can present.
+    UNKNOWN_RELEASE(Code.INVALID_ARGUMENT, "etcdserver: unknown release");
 
     private final Code code;
     private final String text;

@@ -133,10 +133,6 @@ public enum Feature {
     /// The log says `saved snapshot to disk` instead of `saved snapshot`.
     SAVED_TO_DISK_MESSAGE(since("3.6.0")),
 
-    /// A member catches up with the cluster before it publishes its attributes, so that it knows which form of entry
-    /// all members can read.
-    CATCH_UP_BEFORE_PUBLISHING(since("3.6.0")),
-
     /// A learner rejects calls with the status code FailedPrecondition instead of Unavailable.
     LEARNER_FAILED_PRECONDITION(since("3.6.0")),
 
@@ -262,6 +258,12 @@ public enum Feature {
 
     /// The `message` and `msgappv2` streams.
     PEER_STREAMS(since("2.1.0").and(before("2.4.0")).or(since("3.0.0"))),
+
+    /// Can apply the entries of [#V3_MEMBERSHIP_ENTRIES], and those of a downgrade.
+    READS_V3_MEMBERSHIP_ENTRIES(since("3.5.0")),
+
+    /// Can apply the v2 forms of member attributes and the cluster version.
+    READS_V2_ENTRIES(before("3.7.0")),
 
     /// Leases with a negative ID, or the largest one, survive a restart.
     ALL_LEASE_IDS_RESTORED(since("3.4.20", "3.5.3")),

@@ -39,6 +39,21 @@ public final class VersionPolicy {
         return new Version(cluster.major(), cluster.minor() - 1, 0);
     }
 
+    /// The next minor version.
+    public static Version following(Version cluster) {
+        return new Version(cluster.major(), cluster.minor() + 1, 0);
+    }
+
+    /// Whether a cluster has a version other than the provisional one.
+    public static boolean isDecided(@Nullable Version cluster) {
+        return cluster != null && !cluster.equals(MIN_CLUSTER);
+    }
+
+    /// Whether etcd of the new cluster version may refuse or misread the entries from before a change.
+    public static boolean changesLogFormat(Version from, Version to) {
+        return to.isBefore(from) || (isDecided(from) && from.isBefore(to) && Releases.DEFAULT.isBefore(to));
+    }
+
     /// The later of two versions; the first may be unknown.
     public static Version later(@Nullable Version one, Version other) {
         return one == null || one.isBefore(other) ? other : one;

@@ -2,6 +2,8 @@ package dev.cetera.node;
 
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -221,4 +223,7 @@ public interface Node extends PeerRequestHandler {
 
     /// Validates, enables or cancels a downgrade of the cluster.
     void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback);
+
+    /// Takes the next step of a change of the cluster's release, and reports what remains.
+    void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback);
 }

@@ -4,6 +4,7 @@ import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
+import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 public interface PeerRequestHandler {
     /// Returns the cluster's members as of the last applied entry, in ascending order of unsigned ID.
     List<Member> members();
+
+    /// Returns the cluster version for which etcd can take over this member's directory; null if there is none yet.
+    @Nullable
+    Version readyVersion();
 
     /// Completes once everything committed before the call is applied.
     ///

@@ -5,6 +5,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -487,6 +489,17 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public Version release() {
         return release;
+    }
+
+    @Override
+    public Version readyVersion() {
+        return release().withoutPatch();
+    }
+
+    @Override
+    public void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
+        seen.add(request);
+        answer(callback, ChangeReleaseResponse.getDefaultInstance());
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.cetera.schema.Bucket;
 import dev.cetera.schema.MetaKey;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -46,11 +47,17 @@ final class ClusterRowWriter {
         written = now;
         writtenTerm = term;
         var version = now.version();
-        if (version == null || !Feature.MEMBER_BUCKET_REPAIR.in(version)) {
+        if (version == null) {
             return;
         }
-        repairMembers(now);
-        syncMeta(version, now.confState(), term);
+        var versionRow = MemberRows.version(version);
+        writeIfDifferent(bucket(versionRow), versionRow.key(), versionRow.value());
+        if (Feature.MEMBER_BUCKET_REPAIR.in(version)) {
+            repairMembers(now);
+        }
+        if (VersionPolicy.isDecided(version)) {
+            syncMeta(version, now.confState(), term);
+        }
     }
 
     private void repairMembers(Membership now) throws IOException {

@@ -1,5 +1,6 @@
 package dev.cetera.apply;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.EmptyResponse;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.cluster.Members;
@@ -12,12 +13,12 @@ import dev.cetera.raft.Entry;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.schema.Backend;
+import dev.cetera.v2.V2Error;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
-import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +43,6 @@ final class MembershipApplier {
     /// The membership already reflects the entries up to here.
     private final long skipUpTo;
 
-    /// The highest cluster version in the last snapshot or an entry after it.
-    private @Nullable Version highestVersion;
-
     /// @param members loaded from `legacy`
     /// @param release the newest that this program can present; a cluster that goes beyond it is refused
     /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; else 0
@@ -61,28 +59,10 @@ final class MembershipApplier {
             this.keepsRows = Feature.MEMBER_BUCKET_REPAIR.in(stored.version());
             members.restoreDowngrade(stored.downgradeTarget());
         }
-        this.highestVersion = members.now().version();
     }
 
     long skipUpTo() {
         return skipUpTo;
-    }
-
-    /// Whether a replay from the last snapshot would meet a cluster version above the present one.
-    boolean wasLowered() {
-        var version = members.now().version();
-        return version != null && highestVersion != null && VersionPolicy.isUpgrade(version, highestVersion);
-    }
-
-    void snapshotTaken() {
-        highestVersion = members.now().version();
-    }
-
-    /// Records a cluster version that the last snapshot or the log after it holds.
-    void sawVersion(@Nullable Version version) {
-        if (version != null) {
-            highestVersion = VersionPolicy.later(highestVersion, version);
-        }
     }
 
     /// Must be called after every entry.
@@ -127,16 +107,21 @@ final class MembershipApplier {
 
     /// A request of the v2 API. Up to cluster version 3.5 these also carry member attributes and the version.
     ApplyResult legacy(Entry entry, Request request, long nowUnixNanos) throws IOException {
-        sawVersion(Members.versionSetBy(new EntryPayload.V2(request)));
         if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
-            return new ApplyResult.V2Applied(request.getID(), legacy.apply(request, nowUnixNanos));
+            return new ApplyResult.V2Applied(request.getID(), applyToStore(request, nowUnixNanos));
         }
         return new ApplyResult.V2Applied(request.getID(), new V2Outcome.Silent());
     }
 
+    /// A write that was in flight during an upgrade to 3.6 must not be acknowledged: a restart would drop it.
+    private V2Outcome applyToStore(Request request, long nowUnixNanos) {
+        return Feature.BACKEND_MEMBERSHIP.in(members.now().version())
+                ? new V2Outcome.Refused(new V2Error(V2Error.Code.RAFT_INTERNAL, Refusal.NOT_CAPABLE.text(), 0))
+                : legacy.apply(request, nowUnixNanos);
+    }
+
     /// A v3 request that [concerns][Members#concerns] the membership.
     ApplyResult request(Entry entry, EntryPayload.V3 payload) throws IOException {
-        sawVersion(Members.versionSetBy(payload));
         // The downgrade is always loaded from the backend.
         long known = payload.request().hasDowngradeInfoSet() ? contained : skipUpTo;
         if (entry.index() > known) {
@@ -168,7 +153,8 @@ final class MembershipApplier {
     }
 
     private void store(Entry entry, MembershipChange change) {
-        if (entry.index() > contained || !keepsRows) {
+        // A replayed version must never reach the file: it decides which entries the next start skips.
+        if (entry.index() > contained || !(keepsRows || change instanceof MembershipChange.VersionSet)) {
             change.writes().forEach(rows::write);
         }
     }

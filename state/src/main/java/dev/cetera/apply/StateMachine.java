@@ -39,6 +39,7 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.mvcc.Store;
 import dev.cetera.mvcc.View;
 import dev.cetera.mvcc.WriteTxn;
+import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.schema.Backend;
@@ -52,6 +53,7 @@ import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +91,7 @@ public final class StateMachine {
     private final ChangeListener watchers;
 
     private MembershipApplier membershipApplier;
+    private LogCompatibility logCompatibility;
 
     /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
     private long contained;
@@ -121,6 +124,7 @@ public final class StateMachine {
         this.legacy = legacy;
         this.members = members;
         this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
+        this.logCompatibility = new LogCompatibility(members.now().version());
         this.quota = quota;
         this.memory = new StateMemory(memoryBytes, store, lessor, authStore, legacy);
         this.budget = budget;
@@ -295,11 +299,9 @@ public final class StateMachine {
     /// Replaces the membership of the snapshot by that of the backend, which is ahead of it. Must be called before
     /// the first entry is applied.
     public void loadMembership(Membership stored) throws IOException {
-        var ofSnapshot = members.now().version();
         legacy.recover(Members.toV2Store(stored));
         members.load();
         membershipApplier = new MembershipApplier(members, legacy, backend, release, contained);
-        membershipApplier.sawVersion(ofSnapshot);
     }
 
     /// The index up to which the membership reflects the log although those entries may not be applied yet. No
@@ -308,15 +310,14 @@ public final class StateMachine {
         return membershipApplier.skipUpTo();
     }
 
-    /// Whether the cluster version was lowered since the last snapshot. An etcd of the lower version refuses the
-    /// older entries, so a snapshot must cover them.
-    public boolean wasVersionLowered() {
-        return membershipApplier.wasLowered();
+    /// Whether etcd of the cluster version could not replay the entries since the last snapshot.
+    public boolean needsSnapshot() {
+        return logCompatibility.needsSnapshot(clusterVersion());
     }
 
     /// Encodes the v2 store for a snapshot on this member's disk.
     public byte[] takeSnapshot() {
-        membershipApplier.snapshotTaken();
+        logCompatibility = new LogCompatibility(clusterVersion());
         return saveLegacy();
     }
 
@@ -349,6 +350,7 @@ public final class StateMachine {
             requireServable(version, release);
         }
         membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
+        logCompatibility = new LogCompatibility(version);
         watchers.restart(store.view().revision());
         return unfinished[0];
     }
@@ -367,14 +369,29 @@ public final class StateMachine {
     ///                               the others
     public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         lastOperation = null;
+        var versionBefore = clusterVersion();
         var applied = switch (entry.type()) {
             case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
             case CONF_CHANGE -> membershipApplier.change(entry);
             case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
         };
+        if (applied instanceof ApplyResult.Configuration(var change, var _)
+                && change.type() == ConfChange.Type.ADD_LEARNER) {
+            logCompatibility.recordLearner();
+        }
+        if (entry.index() > contained && !Objects.equals(versionBefore, clusterVersion())) {
+            versionChanged();
+        }
         membershipApplier.end(entry);
         backend.consistentIndex(Math.max(entry.index(), contained));
         return applied;
+    }
+
+    /// Without checkpoints, renewals do not clear them. One that remained would shorten its lease after an upgrade.
+    private void versionChanged() {
+        if (VersionPolicy.isDecided(clusterVersion()) && !Feature.LEASE_CHECKPOINTS.in(clusterVersion())) {
+            lessor.clearCheckpoints().forEach(row -> backend.put(Bucket.LEASE, row.key(), row.value()));
+        }
     }
 
     /// The [operation][Operations] of the last applied entry; null if it was empty, a replay or about membership or v2.
@@ -383,7 +400,9 @@ public final class StateMachine {
     }
 
     private ApplyResult applyNormal(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
-        return switch (EntryPayload.decode(entry.data())) {
+        var payload = EntryPayload.decode(entry.data());
+        logCompatibility.record(payload);
+        return switch (payload) {
             case EntryPayload.Empty() -> new ApplyResult.NewTerm(entry.term());
             case EntryPayload.V2(var request) -> membershipApplier.legacy(entry, request, nowUnixNanos);
             case EntryPayload.V3 request
@@ -568,8 +587,9 @@ public final class StateMachine {
 
     private Outcome<LeaseCheckpointResponse> checkpoint(LeaseCheckpointRequest request) {
         boolean persist = Feature.LEASE_CHECKPOINTS_PERSISTED.in(members.now().version());
+        boolean supported = Feature.LEASE_CHECKPOINTS.in(clusterVersion());
         for (var checkpoint : request.getCheckpointsList()) {
-            var row = lessor.checkpoint(checkpoint.getID(), checkpoint.getRemainingTTL(), persist);
+            var row = lessor.checkpoint(checkpoint.getID(), supported ? checkpoint.getRemainingTTL() : 0, persist);
             if (row != null) {
                 backend.put(Bucket.LEASE, row.key(), row.value());
             }

@@ -48,7 +48,7 @@ public final class MemberRows {
         return row(Table.MEMBERS_REMOVED, MemberId.text(id), "removed");
     }
 
-    static BucketWrite version(Version version) {
+    public static BucketWrite version(Version version) {
         return row(Table.CLUSTER, VERSION_KEY, version.text());
     }
 

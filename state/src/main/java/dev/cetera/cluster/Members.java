@@ -6,6 +6,7 @@ import dev.cetera.api.membershippb.Attributes;
 import dev.cetera.api.membershippb.ClusterMemberAttrSetRequest;
 import dev.cetera.api.membershippb.ClusterVersionSetRequest;
 import dev.cetera.api.membershippb.DowngradeInfoSetRequest;
+import dev.cetera.api.membershippb.VersionPrecondition;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class Members {
     private static final byte[] NO_CONTEXT = new byte[0];
 
+    private final V2Store store;
     private final MemberTree tree;
     private final long maxLearners;
     private volatile Membership now = Membership.NONE;
@@ -38,6 +40,7 @@ public final class Members {
 
     /// Creates an instance with a limit on learners, which applies at cluster versions where it is configurable.
     public Members(V2Store store, long maxLearners) {
+        this.store = store;
         this.tree = new MemberTree(store);
         this.maxLearners = maxLearners;
     }
@@ -280,6 +283,10 @@ public final class Members {
         var before = now.version();
         tree.setVersion(version);
         now = now.withVersion(version);
+        if (Feature.BACKEND_MEMBERSHIP.in(before) && !Feature.BACKEND_MEMBERSHIP.in(version)) {
+            // Members rebuilt their stores at different entries, and v2 requests depend on the store's index.
+            store.recover(toV2Store(now));
+        }
         return new MembershipChange.VersionSet(before, version, List.of(MemberRows.version(version)));
     }
 
@@ -293,7 +300,10 @@ public final class Members {
     /// @throws V2FormatException if it names an invalid version or a member that never was: the member must stop
     public MembershipChange apply(InternalRaftRequest request) throws V2FormatException {
         if (request.hasClusterVersionSet()) {
-            return setVersion(request.getClusterVersionSet().getVer());
+            var set = request.getClusterVersionSet();
+            return set.hasPrecondition() && !holds(set.getPrecondition(), MemberRows.readVersion(set.getVer()))
+                    ? new MembershipChange.PreconditionFailed()
+                    : setVersion(set.getVer());
         }
         if (request.hasClusterMemberAttrSet()) {
             var set = request.getClusterMemberAttrSet();
@@ -305,6 +315,18 @@ public final class Members {
         var target = downgrade.getEnabled() ? MemberRows.readVersion(downgrade.getVer()) : null;
         now = now.withDowngradeTarget(target);
         return new MembershipChange.DowngradeSet(List.of(MemberRows.downgrade(target)));
+    }
+
+    private boolean holds(VersionPrecondition expected, Version target) {
+        return expected.equals(precondition(now))
+                && VersionRequirements.unmet(now, store.hasUserKeys(), target).isEmpty();
+    }
+
+    private static VersionPrecondition precondition(Membership expected) {
+        return VersionPrecondition.newBuilder()
+                .setVer(expected.version() == null ? "" : expected.version().text())
+                .addAllMemberIDs(expected.ids())
+                .build();
     }
 
     // ---- what to propose ----
@@ -339,6 +361,19 @@ public final class Members {
                 .setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version.text()));
     }
 
+    /// The request that sets the cluster version only if version and members are still those of `expected`, and the
+    /// [requirements][VersionRequirements] are met. etcd ignores the condition, so no member may be one of etcd.
+    public static InternalRaftRequest.Builder setVersionIf(Membership expected, Version version) {
+        var request = setVersionV3(version);
+        request.getClusterVersionSetBuilder().setPrecondition(precondition(expected));
+        return request;
+    }
+
+    public static boolean isConditionalVersionSet(EntryPayload payload) {
+        return payload instanceof EntryPayload.V3(var request)
+                && request.getClusterVersionSet().hasPrecondition();
+    }
+
     /// The request that enables a downgrade, or with null ends it.
     public static InternalRaftRequest.Builder setDowngrade(@Nullable Version target) {
         var set = DowngradeInfoSetRequest.newBuilder();
@@ -346,13 +381,13 @@ public final class Members {
                 .setDowngradeInfoSet(target == null ? set : set.setEnabled(true).setVer(target.text()));
     }
 
-    /// The cluster version that a log entry sets; null if it sets none.
+    /// The cluster version that a log entry sets; null if it sets none, or only conditionally.
     public static @Nullable Version versionSetBy(EntryPayload payload) {
         return switch (payload) {
             case EntryPayload.V2(var request)
             when isPlainPut(request) && request.getPath().equals(MemberTree.VERSION) -> Version.parse(request.getVal());
             case EntryPayload.V3(var request)
-            when request.hasClusterVersionSet() ->
+            when request.hasClusterVersionSet() && !isConditionalVersionSet(payload) ->
                 Version.parse(request.getClusterVersionSet().getVer());
             default -> null;
         };

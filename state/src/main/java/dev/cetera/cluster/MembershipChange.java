@@ -33,6 +33,9 @@ public sealed interface MembershipChange {
     record VersionSet(@Nullable Version before, Version version, List<BucketWrite> writes)
             implements MembershipChange {}
 
+    /// A conditional change of the cluster version had no effect.
+    record PreconditionFailed() implements MembershipChange {}
+
     /// A downgrade was enabled or has ended.
     record DowngradeSet(List<BucketWrite> writes) implements MembershipChange {}
 

@@ -169,6 +169,18 @@ public final class Lessor {
         return changed ? LeaseRow.of(id, lease.ttlSeconds, stored) : null;
     }
 
+    /// Clears the checkpoints of all leases, and returns the rows that change.
+    public synchronized List<LeaseRow> clearCheckpoints() {
+        var rows = new ArrayList<LeaseRow>();
+        for (long id : leases.keySet()) {
+            var row = checkpoint(id, 0, false);
+            if (row != null) {
+                rows.add(row);
+            }
+        }
+        return rows;
+    }
+
     public synchronized boolean exists(long id) {
         return leases.containsKey(id);
     }

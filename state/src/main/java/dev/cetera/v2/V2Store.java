@@ -216,8 +216,7 @@ public final class V2Store implements V2Reader {
 
     // ---- reading ----
 
-    /// Whether the store has keys, users or roles, which etcd 3.6 refuses. The directories for users and roles remain
-    /// when v2 auth is disabled, so only their contents count. This is not counted in the statistics.
+    @Override
     public boolean hasUserKeys() {
         return Stream.of(KEYS, AUTH + "/users", AUTH + "/roles")
                 .anyMatch(path -> find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren());

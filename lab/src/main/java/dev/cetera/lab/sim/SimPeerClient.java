@@ -81,9 +81,9 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<Versions> versions(Member member) {
         return ask(member.peerUrls().getFirst(), (asked, answer) -> {
-            var version = asked.engine().membership().version();
-            answer.complete(
-                    new Versions(asked.engine().release().text(), version == null ? "not_decided" : version.text()));
+            // Without the program's name, members propose passwords in the clear, as the reference log expects.
+            var own = asked.engine().versions();
+            answer.complete(new Versions(own.server(), own.cluster(), "", own.newest(), own.ready()));
         });
     }
 

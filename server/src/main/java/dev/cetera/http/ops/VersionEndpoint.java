@@ -5,38 +5,43 @@ import dev.cetera.http.Request;
 import dev.cetera.http.Response;
 import dev.cetera.node.Node;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// `/version`: the release of this member and the version of its cluster. Thread-safe.
 public final class VersionEndpoint implements HttpRouter.Handler {
-    /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
-    private static final String PROGRAM = ",\"program\":\"cetera\"";
-
     private static final String UNDECIDED = "not_decided";
 
     private final Supplier<Version> release;
     private final Supplier<String> clusterVersion;
-    private final String extraFields;
+    private final Supplier<String> extraFields;
 
-    private VersionEndpoint(Supplier<Version> release, Supplier<String> clusterVersion, String extraFields) {
+    private VersionEndpoint(Supplier<Version> release, Supplier<String> clusterVersion, Supplier<String> extraFields) {
         this.release = release;
         this.clusterVersion = clusterVersion;
         this.extraFields = extraFields;
     }
 
     static VersionEndpoint forClients(Node node) {
-        return new VersionEndpoint(node::release, node::clusterVersion, "");
+        return new VersionEndpoint(node::release, node::clusterVersion, () -> "");
     }
 
     public static VersionEndpoint forPeers(Node node) {
-        return new VersionEndpoint(node::release, node::clusterVersion, PROGRAM);
+        return new VersionEndpoint(node::release, node::clusterVersion, () -> peerFields(node.readyVersion()));
+    }
+
+    /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
+    private static String peerFields(@Nullable Version ready) {
+        return ",\"program\":\"cetera\",\"newest\":\"" + Releases.NEWEST.text() + "\",\"ready\":\""
+                + (ready == null ? "" : ready.text()) + "\"";
     }
 
     /// For a member that has not opened its data directory yet.
     public static VersionEndpoint undecided(Supplier<Version> release) {
-        return new VersionEndpoint(release, () -> UNDECIDED, "");
+        return new VersionEndpoint(release, () -> UNDECIDED, () -> "");
     }
 
     @Override
@@ -51,7 +56,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
         var storage = Feature.STORAGE_STATUS.in(server)
                 ? ",\"storage\":\"" + (cluster.equals(UNDECIDED) ? "unknown" : cluster) + "\""
                 : "";
-        return "{\"etcdserver\":\"" + server.text() + "\",\"etcdcluster\":\"" + cluster + "\"" + storage + extraFields
-                + "}";
+        return "{\"etcdserver\":\"" + server.text() + "\",\"etcdcluster\":\"" + cluster + "\"" + storage
+                + extraFields.get() + "}";
     }
 }

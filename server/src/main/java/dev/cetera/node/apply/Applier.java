@@ -50,6 +50,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// Signals that memory may be freed, because the committer has made progress or the previous pass left
         /// work.
         record ReleaseMemory() implements Task {}
+
+        /// Repeats a snapshot that [HandoverReadiness] requires and that could not be saved.
+        record RetrySnapshot() implements Task {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -122,8 +125,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// A v3 request has set member attributes, the cluster version or the downgrade.
         void clusterChanged();
 
-        /// The cluster version was lowered at or before `index`. Entries up to there must not reach new members.
-        void versionLowered(long index);
+        /// Entries up to `index` may not suit the cluster version, and must not reach new members.
+        void truncateLog(long index);
     }
 
     /// Changes that the backend takes in one transaction at most, by etcd's measure.
@@ -152,6 +155,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private final MembershipLogger membershipLogger;
     private final SnapshotInstaller snapshotInstaller;
     private final PendingSnapshots pendingSnapshots;
+    private final HandoverReadiness readiness;
+
     /// Raft's configuration at the last applied entry.
     private ConfState conf;
 
@@ -177,6 +182,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             MembershipLogger membershipLogger,
             SnapshotInstaller snapshotInstaller,
             PendingSnapshots pendingSnapshots,
+            HandoverReadiness readiness,
             LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
@@ -190,6 +196,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.membershipLogger = membershipLogger;
         this.snapshotInstaller = snapshotInstaller;
         this.pendingSnapshots = pendingSnapshots;
+        this.readiness = readiness;
         this.snapshotBytes = logLimits.snapshotBytes();
         long batchLimit = config.settings().number("backend-batch-limit");
         this.commitAtChanges = batchLimit > 0 ? batchLimit : COMMIT_AT_CHANGES;
@@ -219,6 +226,11 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 case Task.Install(var snapshot) -> install(snapshot);
                 case Task.CreateSnapshot() -> {}
                 case Task.ReleaseMemory() -> tidy = true;
+                case Task.RetrySnapshot() -> {
+                    if (appliedIndex >= machine.membershipIndex()) {
+                        snapshot();
+                    }
+                }
             }
         }
         makeDeparting();
@@ -277,13 +289,21 @@ public final class Applier implements Loop.Work<Applier.Task> {
         if (last.index() < machine.membershipIndex()) {
             return;
         }
-        if (machine.wasVersionLowered()) {
-            LOG.info("Cluster version downgrade detected, forcing snapshot");
-            snapshot(last);
-            effects.versionLowered(last.index());
-        } else if (Long.compareUnsigned(last.index() - snapshotIndex, snapshotCount) > 0
+        var version = machine.members().now().version();
+        if (machine.needsSnapshot()) {
+            LOG.info(
+                    machine.members().now().downgradeTarget() == null
+                            ? "the log has entries of another cluster version, forcing snapshot"
+                            : "Cluster version downgrade detected, forcing snapshot");
+            readiness.requireSnapshot(version, last.index());
+            snapshot();
+            effects.truncateLog(last.index());
+            return;
+        }
+        readiness.applied(version);
+        if (Long.compareUnsigned(last.index() - snapshotIndex, snapshotCount) > 0
                 || bytesSinceSnapshot > snapshotBytes) {
-            snapshot(last);
+            snapshot();
         }
     }
 
@@ -300,6 +320,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         appliedTerm = meta.term();
         conf = meta.conf();
         appliedIndex = meta.index();
+        readiness.applied(machine.members().now().version());
         effects.installed(meta, unfinished);
         SnapshotInstaller.finished(meta.index());
     }
@@ -387,11 +408,11 @@ public final class Applier implements Loop.Work<Applier.Task> {
     }
 
     /// The log up to here can be forgotten once the snapshot is on disk.
-    private void snapshot(Entry last) {
-        LOG.info("start to snapshot (applied: " + last.index() + ", lastsnap: " + snapshotIndex + ")");
-        snapshotIndex = last.index();
+    private void snapshot() {
+        LOG.info("start to snapshot (applied: " + appliedIndex + ", lastsnap: " + snapshotIndex + ")");
+        snapshotIndex = appliedIndex;
         bytesSinceSnapshot = 0;
-        effects.snapshot(new Snapshot(new SnapshotMeta(last.index(), last.term(), conf), machine.takeSnapshot()));
+        effects.snapshot(new Snapshot(new SnapshotMeta(appliedIndex, appliedTerm, conf), machine.takeSnapshot()));
     }
 
     private static void logAlarms(List<AlarmMember> before, List<AlarmMember> after) {

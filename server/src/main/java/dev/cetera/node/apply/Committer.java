@@ -66,6 +66,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
         /// A snapshot is on disk; the log does not name it yet.
         void snapshotted(SnapshotMeta meta);
 
+        /// The disk had no space for a snapshot.
+        void notSnapshotted();
+
         /// An image is taken.
         void imaged(OutgoingSnapshot snapshot);
 
@@ -388,6 +391,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             requireOnlyFull(failed);
             // The next one will do; until then the log stays longer.
             LOG.warning("failed to save a snapshot (" + failed.getMessage() + ")");
+            effects.notSnapshotted();
             return;
         }
         received.supersede(snapshot.meta().index());

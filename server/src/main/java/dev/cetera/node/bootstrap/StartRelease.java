@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class StartRelease {
     /// Entries that set the cluster version are shorter than this; decoding all others would slow down a start.
-    private static final int MAX_VERSION_ENTRY_BYTES = 200;
+    private static final int MAX_VERSION_ENTRY_BYTES = 1024;
 
     private final Disk disk;
     private final MemberConfig config;
@@ -83,7 +83,7 @@ public final class StartRelease {
     /// @param entries the log after the snapshot
     Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend)
             throws IOException {
-        var version = lastVersion(entries, loaded);
+        var version = lastVersion(entries, loaded, backend);
         if (version == null) {
             // Restored from a backup. The cluster decides its version anew and overwrites the row.
             try (var stored = backend.snapshot()) {
@@ -100,23 +100,32 @@ public final class StartRelease {
                 : VersionPolicy.later(recorded, found);
     }
 
-    private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise) {
+    private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise, Backend backend)
+            throws IOException {
         for (var entry : entries.reversed()) {
-            var version = entry.type() == EntryType.NORMAL ? versionSetBy(entry.data()) : null;
+            var payload = entry.type() == EntryType.NORMAL ? candidate(entry.data()) : new EntryPayload.Empty();
+            var version = Members.versionSetBy(payload);
             if (version != null) {
                 return version;
+            }
+            // Only applying a conditional entry shows whether it takes effect.
+            if (Members.isConditionalVersionSet(payload) && entry.index() <= backend.consistentIndex()) {
+                try (var stored = backend.snapshot()) {
+                    return new StoredCluster(stored).version();
+                }
             }
         }
         return otherwise;
     }
 
-    private static @Nullable Version versionSetBy(byte[] data) {
+    /// Decodes an entry that may set the cluster version; any other is returned as empty.
+    private static EntryPayload candidate(byte[] data) {
         try {
             return data.length < MAX_VERSION_ENTRY_BYTES && mentionsVersion(data)
-                    ? Members.versionSetBy(EntryPayload.decode(data))
-                    : null;
+                    ? EntryPayload.decode(data)
+                    : new EntryPayload.Empty();
         } catch (InvalidProtocolBufferException reportedWhenApplied) {
-            return null;
+            return new EntryPayload.Empty();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.node.bootstrap;
 
+import dev.cetera.cluster.Members;
 import dev.cetera.config.Settings;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.Log;
@@ -59,13 +60,20 @@ final class V2Deprecation {
 
     private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState log) throws IOException {
         var store = new V2Store();
+        var members = new Members(store);
         if (snapshot != null) {
             store.recover(snapshot.data());
+            members.load();
+        }
+        if (Feature.BACKEND_MEMBERSHIP.in(members.now().version())) {
+            return store.hasUserKeys(); // later v2 requests have no effect
         }
         for (var entry : log.entries()) {
-            if (entry.type() == EntryType.NORMAL
-                    && entry.index() <= log.hardState().commit()
-                    && EntryPayload.decode(entry.data()) instanceof EntryPayload.V2(var request)) {
+            var payload = entry.type() == EntryType.NORMAL ? EntryPayload.decode(entry.data()) : null;
+            if (payload != null && Members.isConditionalVersionSet(payload)) {
+                return false; // applying it checks the content
+            }
+            if (entry.index() <= log.hardState().commit() && payload instanceof EntryPayload.V2(var request)) {
                 var _ = store.apply(request, 0);
             }
         }

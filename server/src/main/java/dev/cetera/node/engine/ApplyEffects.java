@@ -217,7 +217,7 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
-    public void versionLowered(long index) {
+    public void truncateLog(long index) {
         loops.raft(new RaftLoop.Input.Truncate(index));
     }
 }

@@ -19,6 +19,7 @@ final class CommitEffects implements Committer.Effects {
     private final RaftTransport transport;
     private final PendingSnapshots pendingSnapshots;
     private final Supplier<Wal.SnapshotMark> counted;
+    private final Runnable snapshotFailed;
     private final Consumer<Throwable> fatal;
 
     /// @param counted the newest snapshot that the log has a record of
@@ -28,11 +29,13 @@ final class CommitEffects implements Committer.Effects {
             RaftTransport transport,
             PendingSnapshots pendingSnapshots,
             Supplier<Wal.SnapshotMark> counted,
+            Runnable snapshotFailed,
             Consumer<Throwable> fatal) {
         this.loops = loops;
         this.transport = transport;
         this.pendingSnapshots = pendingSnapshots;
         this.counted = counted;
+        this.snapshotFailed = snapshotFailed;
         this.fatal = fatal;
     }
 
@@ -46,6 +49,11 @@ final class CommitEffects implements Committer.Effects {
     public void snapshotted(SnapshotMeta meta) {
         loops.wal(new WalWriter.Task.Snapshotted(meta));
         loops.raft(new RaftLoop.Input.Compact(meta.index()));
+    }
+
+    @Override
+    public void notSnapshotted() {
+        snapshotFailed.run();
     }
 
     @Override

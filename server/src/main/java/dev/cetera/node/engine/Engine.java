@@ -14,6 +14,7 @@ import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.node.Callback;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
+import dev.cetera.node.apply.HandoverReadiness;
 import dev.cetera.node.apply.MembershipLogger;
 import dev.cetera.node.apply.RemovalHandler;
 import dev.cetera.node.apply.SnapshotInstaller;
@@ -58,6 +59,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A member's four loops, wired together but without threads. The owner either starts the loops and a clock
 /// ([dev.cetera.node.runtime.MemberRuntime]) or steps them in an order of its choice (the simulator). Time-driven work
@@ -106,6 +108,8 @@ public final class Engine implements RaftReceiver {
     private final BackgroundTasks backgroundTasks;
     private final RemovalHandler removalHandler;
     private final PendingSnapshots pendingSnapshots = new PendingSnapshots();
+    private final HandoverReadiness readiness = new HandoverReadiness();
+    private final WalEffects walEffects;
     private final ReceivedDatabases received;
     private final InitialTickAdvance initialTickAdvance;
     private final DiskStallStepDown diskStallStepDown;
@@ -188,10 +192,10 @@ public final class Engine implements RaftReceiver {
         this.raft = raft(result.recovered(), around);
         this.applier = applier(result, around.logLimits());
         var snapshot = result.recovered().snapshot();
-        var walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
+        this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         var walWriter = new WalWriter(
                 wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
-        var committer = committer(result, around, walEffects);
+        var committer = committer(result, around);
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
                 this::backendIsBehind,
@@ -254,11 +258,12 @@ public final class Engine implements RaftReceiver {
                 membershipLogger,
                 new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
                 pendingSnapshots,
+                readiness,
                 logLimits,
                 result.recovered().snapshot());
     }
 
-    private Committer committer(Bootstrap.Result result, NodeEnvironment around, WalEffects walEffects) {
+    private Committer committer(Bootstrap.Result result, NodeEnvironment around) {
         return new Committer(
                 machine.backend(),
                 result.snapshots(),
@@ -268,7 +273,13 @@ public final class Engine implements RaftReceiver {
                 around.sizes().compactingNanos(),
                 time,
                 nodeMetrics,
-                new CommitEffects(loops, transport, pendingSnapshots, walEffects::newestSnapshot, this::fail),
+                new CommitEffects(
+                        loops,
+                        transport,
+                        pendingSnapshots,
+                        walEffects::newestSnapshot,
+                        () -> readiness.snapshotFailed(time.nanos()),
+                        this::fail),
                 around.continueSoon(),
                 release);
     }
@@ -354,6 +365,16 @@ public final class Engine implements RaftReceiver {
     /// The etcd release that this member presents.
     public Version release() {
         return release.get();
+    }
+
+    /// Returns what this member reports to its peers about releases.
+    public PeerClient.Versions versions() {
+        return PeerClient.Versions.ofCetera(release(), membership().version(), readyVersion());
+    }
+
+    /// See [HandoverReadiness].
+    public @Nullable Version readyVersion() {
+        return readiness.readyVersion(walEffects.newestSnapshot().index(), firstIndex());
     }
 
     public StateMachine machine() {
@@ -622,6 +643,9 @@ public final class Engine implements RaftReceiver {
         reads.expire(now);
         transfers.expire(now);
         tokenProvider.sweep();
+        if (readiness.takeRetry(walEffects.newestSnapshot().index(), now)) {
+            loops.apply(new Applier.Task.RetrySnapshot());
+        }
         // Before anything is proposed: leadership is only handed on when the others have all of the log.
         diskStallStepDown.check(now);
         backgroundTasks.sweep(now);

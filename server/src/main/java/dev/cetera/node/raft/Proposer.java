@@ -201,9 +201,16 @@ public final class Proposer {
     ///
     /// @return its id
     public long legacy(LongFunction<Request> request) {
+        return legacy(request, 0);
+    }
+
+    /// As above.
+    ///
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    public long legacy(LongFunction<Request> request, long inTerm) {
         long id = ids.next();
         long deadline = time.nanos() + config.requestTimeoutNanos();
-        raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), 0, deadline));
+        raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), inTerm, deadline));
         return id;
     }
 

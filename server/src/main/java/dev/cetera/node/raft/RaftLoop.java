@@ -271,7 +271,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             case Input.ReadRound() -> {}
             case Input.Reconfigured(var change) -> raft.confChanged(change);
             case Input.Compact(long index) -> retention.cut(raft, index);
-            case Input.Truncate(long index) -> raft.compactBehind(index, 0, 0);
+            case Input.Truncate(long index) -> retention.truncate(index);
         }
     }
 

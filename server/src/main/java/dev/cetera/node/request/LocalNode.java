@@ -2,6 +2,8 @@ package dev.cetera.node.request;
 
 import com.google.protobuf.Message;
 import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmResponse;
@@ -73,6 +75,7 @@ public final class LocalNode implements Node {
             MemberRequests changes,
             LearnerPromotions promotions,
             DowngradeRequests downgrades,
+            ReleaseRequests releases,
             KeyRequests keys,
             LeaseRequests leases,
             MaintenanceRequests maintenance,
@@ -110,6 +113,7 @@ public final class LocalNode implements Node {
                 new MemberRequests(engine, requests, engine.config(), engine.link(), engine.time()),
                 new LearnerPromotions(engine, requests),
                 new DowngradeRequests(engine, requests),
+                new ReleaseRequests(engine, requests),
                 new KeyRequests(
                         engine.machine(),
                         requests,
@@ -229,6 +233,11 @@ public final class LocalNode implements Node {
     @Override
     public Version release() {
         return engine.release();
+    }
+
+    @Override
+    public @Nullable Version readyVersion() {
+        return engine.readyVersion();
     }
 
     @Override
@@ -434,6 +443,11 @@ public final class LocalNode implements Node {
     @Override
     public void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback) {
         handlers.downgrades().downgrade(authorizer, request, callback);
+    }
+
+    @Override
+    public void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
+        handlers.releases().change(authorizer, request, callback);
     }
 
     private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {

@@ -4,6 +4,7 @@ import dev.cetera.logs.Log;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Raft;
+import dev.cetera.raft.Role;
 
 /// Decides how much of the raft log stays in memory after a snapshot for slightly lagging members. The limit is an
 /// entry count, as in etcd, and a size, because values may be large. While no member lags, the leader can truncate
@@ -13,9 +14,15 @@ import dev.cetera.raft.Raft;
 public final class LogRetention {
     private static final Log LOG = Log.of("etcdserver");
 
+    /// How long a leader keeps entries that must go, for followers that would otherwise need the whole backend.
+    private static final long GRACE_NANOS = 5_000_000_000L;
+
     private final LogLimits limits;
     private final PendingSnapshots pendingSnapshots;
     private final TimeSource time;
+
+    private long truncateIndex;
+    private long truncateDeadlineNanos;
 
     public LogRetention(LogLimits limits, PendingSnapshots pendingSnapshots, TimeSource time) {
         this.limits = limits;
@@ -25,7 +32,19 @@ public final class LogRetention {
 
     /// Lets go of what no member will ask for, before the collector takes it for something that stays.
     public void trim(Raft raft) {
-        raft.compactReplicated(limits.catchUpEntries());
+        if (raft.firstIndex() > truncateIndex) {
+            raft.compactReplicated(limits.catchUpEntries());
+        } else if (raft.status().role() == Role.LEADER && time.nanos() - truncateDeadlineNanos < 0) {
+            raft.compactReplicated(0);
+        } else {
+            raft.compactBehind(truncateIndex, 0, 0);
+        }
+    }
+
+    /// Makes [#trim] drop all entries up to `index`, whatever the limits are.
+    public void truncate(long index) {
+        truncateIndex = index;
+        truncateDeadlineNanos = time.nanos() + GRACE_NANOS;
     }
 
     /// Lets go of what a snapshot at `index` makes dispensable.

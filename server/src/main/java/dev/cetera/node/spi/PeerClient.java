@@ -6,6 +6,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,12 +32,33 @@ public interface PeerClient {
     /// @param server  its release, such as `3.3.27`
     /// @param cluster the cluster's version, such as `3.3.0`, or `not_decided`
     /// @param program `cetera`; empty for one of etcd, which does not say
-    record Versions(String server, String cluster, String program) {
+    /// @param newest  the newest release that it can present; empty if it presents only `server`
+    /// @param ready   the cluster version for which etcd can take over its directory; empty if none or unknown
+    record Versions(String server, String cluster, String program, String newest, String ready) {
         private static final String OURS = "cetera";
+
+        public static Versions ofCetera(Version release, @Nullable Version cluster, @Nullable Version ready) {
+            return new Versions(
+                    release.text(),
+                    cluster == null ? "not_decided" : cluster.text(),
+                    OURS,
+                    Releases.NEWEST.text(),
+                    ready == null ? "" : ready.text());
+        }
+
+        /// Of a member that presents one release.
+        public Versions(String server, String cluster, String program) {
+            this(server, cluster, program, "", "");
+        }
 
         /// Of a member of etcd.
         public Versions(String server, String cluster) {
             this(server, cluster, "");
+        }
+
+        /// Whether it changes its release with the cluster version.
+        public boolean followsCluster() {
+            return !newest.isEmpty();
         }
 
         /// Whether it takes a password that is hashed already.

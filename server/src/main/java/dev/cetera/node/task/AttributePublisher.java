@@ -87,7 +87,8 @@ final class AttributePublisher {
                 || !retryGuard.begin(time.nanos(), config.requestTimeoutNanos())) {
             return;
         }
-        if (caughtUp || !Feature.CATCH_UP_BEFORE_PUBLISHING.in(release.get())) {
+        // The release may have changed while this member was down, and with it the form of entry that all can read.
+        if (caughtUp) {
             publish();
             return;
         }

@@ -143,7 +143,7 @@ public final class BackgroundTasks {
     public void promoted(long term) {
         leaseExpiry.promoted(term);
         leaseCheckpointer.promoted(term, time.nanos());
-        versions.newTerm();
+        versions.newTerm(term);
         attributePublisher.unlessKnown();
     }
 

@@ -19,6 +19,7 @@ import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// Makes the leader request every member's release, and propose the cluster version that [VersionPolicy] derives from
 /// them. It also ends a downgrade once all members run its target.
 ///
-/// Cetera members present the cluster's own version, so a cluster that has one never rises beyond it.
+/// Cetera members present the cluster's own version, so a cluster that has one never rises beyond it. The
+/// operator may change the version at any time, so a decision holds only for the version and the term of its round.
 ///
 /// Thread-safe: an atomic admits one round of requests at a time.
 final class VersionMonitor {
@@ -58,6 +60,9 @@ final class VersionMonitor {
 
     /// Whether a new term has come while a round was under way.
     private final AtomicBoolean again = new AtomicBoolean();
+
+    /// The last term that this member led with all earlier entries applied.
+    private volatile long term;
 
     private volatile long lastNanos;
     private volatile long nextDowngradeCheckNanos;
@@ -111,13 +116,19 @@ final class VersionMonitor {
     }
 
     /// A new leader decides at once.
-    void newTerm() {
+    void newTerm(long newTerm) {
+        term = newTerm;
         again.set(true);
         round();
     }
 
+    private boolean leads() {
+        var now = status.get();
+        return now.role() == Role.LEADER && now.term() == term;
+    }
+
     private void round() {
-        if (status.get().role() != Role.LEADER || !asking.compareAndSet(false, true)) {
+        if (!leads() || !asking.compareAndSet(false, true)) {
             return;
         }
         again.set(false);
@@ -127,14 +138,15 @@ final class VersionMonitor {
         var now = members.now();
         asked = now;
         for (var member : now.members()) {
-            answers.add(release(member));
+            answers.add(release(member, now.version()));
         }
         var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     var releases = answers.stream().map(CompletableFuture::join).toList();
                     patchWarnings.check(releases, now.version());
                     var decision = decide(releases, ownRelease());
-                    if (open.compareAndSet(true, false)) {
+                    if (open.compareAndSet(true, false)
+                            && Objects.equals(now.version(), members.now().version())) {
                         decided(decision);
                         endDowngradeIfComplete(releases);
                     }
@@ -152,19 +164,30 @@ final class VersionMonitor {
     /// @param text null when it could not be asked
     record Release(long member, @Nullable String text) {}
 
-    private CompletableFuture<Release> release(Member member) {
+    private CompletableFuture<Release> release(Member member, @Nullable Version cluster) {
         if (member.id() == memberId) {
             return CompletableFuture.completedFuture(
                     new Release(memberId, ownRelease().text()));
         }
         return peerClient.versions(member).handle((versions, failed) -> {
             if (versions != null) {
-                return new Release(member.id(), versions.server());
+                return new Release(
+                        member.id(),
+                        isCatchingUp(versions, cluster) ? ownRelease().text() : versions.server());
             }
             LOG.warning("cannot get the version of member " + MemberId.text(member.id()) + " ("
                     + PeerException.of(failed).getMessage() + ")");
             return new Release(member.id(), null);
         });
+    }
+
+    /// Whether a member still presents the release from before an upgrade. That is no reason to lower the version.
+    private static boolean isCatchingUp(PeerClient.Versions versions, @Nullable Version cluster) {
+        var release = Version.parse(versions.server());
+        return versions.followsCluster()
+                && cluster != null
+                && release != null
+                && VersionPolicy.isTooNew(cluster, release);
     }
 
     /// The lowest of the releases, without its patch level; null when one of them is not known.
@@ -194,7 +217,7 @@ final class VersionMonitor {
 
     private void decided(@Nullable Version decision) {
         var current = members.now().version();
-        if (status.get().role() != Role.LEADER) {
+        if (!leads()) {
             return;
         }
         if (current == null) {
@@ -221,9 +244,9 @@ final class VersionMonitor {
     private void propose(Version version) {
         var known = version.equals(VersionPolicy.MIN_CLUSTER) ? ownRelease() : version;
         if (Feature.V3_MEMBERSHIP_ENTRIES.in(VersionPolicy.later(members.now().version(), known))) {
-            proposer.proposeInternal(Members.setVersionV3(version), Callback.ignoring());
+            proposer.proposeInternal(Members.setVersionV3(version), term, Callback.ignoring());
         } else {
-            proposer.legacy(id -> Members.setVersion(id, version));
+            proposer.legacy(id -> Members.setVersion(id, version), term);
         }
     }
 

@@ -105,7 +105,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         try {
             var object = JsonParser.parseString(answered.text()).getAsJsonObject();
             return new Versions(
-                    text(object.get("etcdserver")), text(object.get("etcdcluster")), text(object.get("program")));
+                    text(object.get("etcdserver")),
+                    text(object.get("etcdcluster")),
+                    text(object.get("program")),
+                    text(object.get("newest")),
+                    text(object.get("ready")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
                     + MemberId.text(member.id()) + " (malformed version response: " + shown(answered) + ")");

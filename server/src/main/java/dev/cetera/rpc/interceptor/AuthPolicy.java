@@ -57,6 +57,7 @@ enum AuthPolicy {
             entry("Maintenance/Snapshot", RAW),
             entry("Maintenance/MoveLeader", WHEN_ON),
             entry("Maintenance/Downgrade", WHEN_ON),
+            entry("ceterapb.Release/Change", WHEN_ON),
             entry("Auth/AuthEnable", ALWAYS),
             entry("Auth/AuthDisable", ALWAYS),
             entry("Auth/AuthStatus", ALWAYS),
@@ -101,7 +102,7 @@ enum AuthPolicy {
             return NEVER;
         }
         var name = method.getFullMethodName();
-        var authPolicy = name.startsWith(PACKAGE) ? OF_METHODS.get(name.substring(PACKAGE.length())) : null;
+        var authPolicy = OF_METHODS.get(name.startsWith(PACKAGE) ? name.substring(PACKAGE.length()) : name);
         if (authPolicy == null) {
             throw new IllegalStateException("no AuthPolicy is defined for method " + name);
         }

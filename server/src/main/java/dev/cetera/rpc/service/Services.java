@@ -1,9 +1,12 @@
 package dev.cetera.rpc.service;
 
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.Node;
 import dev.cetera.rpc.RpcLimits;
+import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.interceptor.AuthInterceptor;
 import dev.cetera.rpc.interceptor.CertificateAuth;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
@@ -85,6 +88,9 @@ public final class Services extends HandlerRegistry {
                 new ClusterService(node, limits).definition(),
                 new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders, health).definition(),
                 new AuthService(node, limits).definition(),
+                new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), limit, node)
+                        .unary(ReleaseGrpc.getChangeMethod(), ChangeReleaseRequest.parser(), Node::changeRelease)
+                        .build(),
                 health.definition());
         services = Stream.concat(own, others.stream())
                 .map(service ->

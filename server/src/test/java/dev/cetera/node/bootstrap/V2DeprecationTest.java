@@ -31,8 +31,8 @@ final class V2DeprecationTest {
             3.5.33 | write-only            | /1/a       | DELETE /1/a | starts
             3.5.33 | write-only-skip-check | /1/a       | QGET /1/a   | starts
             3.6.14 | not-yet               | /1/_a      | QGET /1/a   | custom content in v2store for stage --v2-deprecation=write-only
-            3.6.14 | not-yet               | /0/version | PUT /1/b    | v2 WAL for stage --v2-deprecation=write-only
-            3.6.14 | not-yet               | /0/version | QGET /1/a   | starts
+            3.6.14 | not-yet               | /0/other | PUT /1/b    | v2 WAL for stage --v2-deprecation=write-only
+            3.6.14 | not-yet               | /0/other | QGET /1/a   | starts
             3.6.14 | not-yet               | /1/a       | DELETE /1/a | starts
             3.6.14 | write-only-skip-check | /1/a       | PUT /1/b    | starts
             3.7.1  | not-yet               | /1/a       | QGET /1/a   | starts

@@ -318,6 +318,9 @@ public final class InMemoryCluster implements AutoCloseable {
     /// Whether members report their own versions instead of the ones above.
     boolean reportsTruly;
 
+    /// By member ID, the etcd releases that are reported instead of a member's own.
+    final Map<Long, String> fixedReleases = new LinkedHashMap<>();
+
     private final PeerClient peerClient = new Questions();
 
     /// Who answers questions.
@@ -538,9 +541,12 @@ public final class InMemoryCluster implements AutoCloseable {
                 return silence ? new CompletableFuture<>() : nobody();
             }
             if (reportsTruly) {
-                var version = one.engine().membership().version();
-                return CompletableFuture.completedFuture(new Versions(
-                        one.engine().release().text(), version == null ? "not_decided" : version.text(), program));
+                var own = one.engine().versions();
+                var fixed = fixedReleases.get(member.id());
+                return CompletableFuture.completedFuture(
+                        fixed != null
+                                ? new Versions(fixed, own.cluster())
+                                : new Versions(own.server(), own.cluster(), program, own.newest(), own.ready()));
             }
             return CompletableFuture.completedFuture(new Versions(release, clusterVersion, program));
         }

@@ -265,7 +265,8 @@ public final class AuthFixture implements AutoCloseable {
     }
 
     Open<?, ?> open(String method, Metadata headers) throws Exception {
-        var definition = Objects.requireNonNull(services.lookupMethod("etcdserverpb." + method, null), method);
+        var definition = Objects.requireNonNull(
+                services.lookupMethod(method.contains(".") ? method : "etcdserverpb." + method, null), method);
         return open(definition, headers);
     }
 

@@ -7,6 +7,8 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ReleaseGrpc;
 import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AuthDisableRequest;
@@ -348,6 +350,14 @@ class AuthorizationMatrixTest {
     private static void maintenance(List<Row> rows) {
         rows.add(new Row("Maintenance/Status", "", StatusRequest.getDefaultInstance(), ANYBODY));
         rows.add(new Row("Maintenance/Downgrade", "", DowngradeRequest.getDefaultInstance(), ROOT));
+        rows.add(new Row(
+                "ceterapb.Release/Change",
+                "",
+                ChangeReleaseRequest.newBuilder()
+                        .setTarget("3.7")
+                        .setDryRun(true)
+                        .build(),
+                ROOT));
         rows.add(alarm(AlarmAction.GET, SOMEBODY));
         rows.add(alarm(AlarmAction.ACTIVATE, ROOT));
         rows.add(alarm(AlarmAction.DEACTIVATE, ROOT));
@@ -437,6 +447,7 @@ class AuthorizationMatrixTest {
                         LeaseGrpc.getServiceDescriptor(),
                         ClusterGrpc.getServiceDescriptor(),
                         MaintenanceGrpc.getServiceDescriptor(),
+                        ReleaseGrpc.getServiceDescriptor(),
                         AuthGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .forEach(method -> served.add(method.getFullMethodName().replace("etcdserverpb.", "")));

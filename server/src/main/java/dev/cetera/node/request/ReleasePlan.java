@@ -1,0 +1,219 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.api.ceterapb.MemberRelease;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Membership;
+import dev.cetera.cluster.VersionRequirements;
+import dev.cetera.node.spi.PeerClient.Versions;
+import dev.cetera.raft.ConfState;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Derives the next step of a change of release from the cluster's state and its members' reports.
+///
+/// Nothing but the cluster version records progress, so any member can continue after any crash. A *fixed* member is
+/// one that does not follow the cluster version: etcd, or a Cetera that presents only one release.
+///
+/// Immutable.
+final class ReleasePlan {
+    sealed interface Step {
+        /// Sets the cluster version.
+        ///
+        /// @param conditional whether all members check a precondition at apply time, which fixed members cannot
+        record SetVersion(Version version, boolean conditional) implements Step {}
+
+        /// Enables etcd's downgrade protocol, or with null cancels it.
+        record SetDowngrade(@Nullable Version target) implements Step {}
+    }
+
+    /// What a member that responded has reported.
+    ///
+    /// @param newest the highest cluster version at which it can run
+    private record Report(Member member, Version release, Version newest, boolean follows, String ready) {
+        Version minor() {
+            return release.withoutPatch();
+        }
+    }
+
+    private final Membership now;
+    private final Version current;
+    private final Version target;
+    private final boolean downgrade;
+    private final List<Report> reports = new ArrayList<>();
+    private final List<String> obstacles = new ArrayList<>();
+    private final @Nullable Step step;
+
+    /// @param target a cluster version
+    /// @param responses by member ID; members that did not respond are absent
+    ReleasePlan(
+            Membership now,
+            ConfState conf,
+            boolean hasV2Content,
+            Version target,
+            boolean downgrade,
+            Map<Long, Versions> responses) {
+        this.now = now;
+        this.current = Objects.requireNonNullElse(now.version(), VersionPolicy.MIN_CLUSTER);
+        this.target = target;
+        this.downgrade = downgrade;
+        now.members().forEach(member -> addReport(member, responses.get(member.id())));
+        if (downgrade ? isBelow(current, target) : isBelow(target, current)) {
+            obstacles.add("the cluster version is " + current.shortText() + ", so " + target.shortText() + " is "
+                    + (downgrade ? "an upgrade" : "a downgrade"));
+        }
+        obstacles.addAll(VersionRequirements.unmet(now, hasV2Content, target));
+        if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(current)) {
+            now.members().forEach(member -> checkLearnerMark(member, conf));
+        }
+        var next = obstacles.isEmpty() && reports.size() == now.members().size() ? nextStep() : null;
+        if (next != null) {
+            fixed().stream().filter(report -> !survives(report, next)).forEach(this::addObstacle);
+        }
+        this.step = obstacles.isEmpty() ? next : null;
+    }
+
+    private void addReport(Member member, @Nullable Versions response) {
+        var release = response == null ? null : Version.parse(response.server());
+        if (response != null && release != null) {
+            var newest = Objects.requireNonNullElse(Version.parse(response.newest()), release);
+            reports.add(
+                    new Report(member, release, newest.withoutPatch(), response.followsCluster(), response.ready()));
+        }
+    }
+
+    /// etcd 3.4 and 3.5 can leave a mark that contradicts raft's configuration. From 3.6 on the mark decides who votes.
+    private void checkLearnerMark(Member member, ConfState conf) {
+        if (member.learner() && conf.voters().contains(member.id())) {
+            obstacles.add("member " + name(member) + " votes but is listed as a learner; use ceteractl member promote");
+        } else if (!member.learner() && conf.learners().contains(member.id())) {
+            obstacles.add(
+                    "member " + name(member) + " is a learner but is listed as a voter; remove it and add it again");
+        }
+    }
+
+    private void addObstacle(Report report) {
+        obstacles.add("member " + name(report.member()) + " runs etcd " + report.release()
+                + ", which cannot take part in a change from " + current.shortText() + " to " + target.shortText()
+                + "; replace it by Cetera first");
+    }
+
+    private List<Report> fixed() {
+        return reports.stream().filter(report -> !report.follows()).toList();
+    }
+
+    private @Nullable Step nextStep() {
+        boolean byEtcdProtocol = downgrade && fixed().stream().anyMatch(report -> isBelow(target, report.minor()));
+        if (now.downgradeTarget() != null) {
+            return byEtcdProtocol && target.equals(now.downgradeTarget()) ? null : new Step.SetDowngrade(null);
+        }
+        // The leader raises older versions by itself, and its entry could arrive after ours.
+        if (current.equals(target) || isBelow(current, Releases.DEFAULT.withoutPatch())) {
+            return null;
+        }
+        if (downgrade) {
+            return fixed().isEmpty() ? new Step.SetVersion(target, true) : new Step.SetDowngrade(target);
+        }
+        var next = reachable();
+        return isBelow(current, next) ? new Step.SetVersion(next, fixed().isEmpty()) : null;
+    }
+
+    /// The highest version up to the target that all reporting members support.
+    private Version reachable() {
+        var limits = new ArrayList<>(reports.stream().map(Report::newest).toList());
+        limits.add(target);
+        return VersionPolicy.commonVersion(limits);
+    }
+
+    private boolean survives(Report fixed, Step next) {
+        return switch (next) {
+            case Step.SetVersion(var version, var _) ->
+                Feature.V3_MEMBERSHIP_ENTRIES.in(version) || Feature.READS_V2_ENTRIES.in(fixed.release());
+            case Step.SetDowngrade(var to) ->
+                to == null
+                        ? Feature.READS_V3_MEMBERSHIP_ENTRIES.in(fixed.release())
+                        : Feature.DOWNGRADE.in(current)
+                                && to.equals(VersionPolicy.previous(current))
+                                && fixed.minor().equals(current);
+        };
+    }
+
+    /// Null if the change is complete, impossible, or waiting for members.
+    @Nullable
+    Step step() {
+        return step;
+    }
+
+    ChangeReleaseResponse.Builder describe() {
+        var response = ChangeReleaseResponse.newBuilder()
+                .setClusterVersion(current.shortText())
+                .addAllObstacles(obstacles)
+                .setStep(describeStep());
+        now.members().forEach(member -> response.addMembers(describe(member)));
+        return response.setComplete(obstacles.isEmpty()
+                && step == null
+                && current.equals(target)
+                && response.getMembersList().stream()
+                        .allMatch(member -> member.getPending().isEmpty()));
+    }
+
+    private String describeStep() {
+        return switch (step) {
+            case null -> "";
+            case Step.SetVersion(var version, var _) -> "set the cluster version to " + version.shortText();
+            case Step.SetDowngrade(var to) ->
+                to == null ? "cancel the downgrade that is enabled" : "enable etcd's downgrade to " + to.shortText();
+        };
+    }
+
+    private MemberRelease describe(Member member) {
+        var described = MemberRelease.newBuilder().setID(member.id()).setName(name(member));
+        return reports.stream()
+                .filter(report -> report.member().id() == member.id())
+                .findFirst()
+                .map(report -> described
+                        .setRelease(report.release().text())
+                        .setFollowsCluster(report.follows())
+                        .setPending(pending(report)))
+                .orElseGet(() -> described.setPending("does not respond"))
+                .build();
+    }
+
+    private String pending(Report report) {
+        if (report.follows() && !isBelow(report.newest(), target)) {
+            boolean ready =
+                    report.ready().equals(current.text()) && report.minor().equals(current);
+            return ready || !current.equals(target) ? "" : "is saving a snapshot";
+        }
+        if (report.follows()) {
+            return "must be restarted with a Cetera that supports " + target.shortText();
+        }
+        if (downgrade) {
+            // An older etcd cannot start before the version is lowered.
+            boolean due = current.equals(target) && isBelow(target, report.minor());
+            return due ? "must be restarted with etcd " + target.shortText() : "";
+        }
+        // etcd goes through each minor version, and only when the cluster has reached the previous one.
+        boolean due = isBelow(report.minor(), target) && !isBelow(current, report.minor());
+        return due
+                ? "must be restarted with etcd "
+                        + VersionPolicy.following(report.minor()).shortText() + " or with Cetera"
+                : "";
+    }
+
+    private static boolean isBelow(Version one, Version other) {
+        return VersionPolicy.isUpgrade(one, other);
+    }
+
+    private static String name(Member member) {
+        return member.name().isEmpty() ? MemberId.text(member.id()) : member.name();
+    }
+}

@@ -1,0 +1,105 @@
+package dev.cetera.node.request;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.auth.Authorization;
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.Membership;
+import dev.cetera.logs.Log;
+import dev.cetera.node.Callback;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.spi.PeerClient.Versions;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.Version;
+import java.util.List;
+import java.util.Map;
+
+/// Handles the call behind `ceteractl cluster upgrade` and `downgrade`: each call takes at most one step of the
+/// [ReleasePlan]. Any voter can serve it, under a leader of either program. Thread-safe: stateless.
+final class ReleaseRequests {
+    private static final Log LOG = Log.of("etcdserver");
+
+    private final Engine engine;
+    private final RaftRequests requests;
+
+    ReleaseRequests(Engine engine, RaftRequests requests) {
+        this.engine = engine;
+        this.requests = requests;
+    }
+
+    void change(Authorizer authorizer, ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
+        var release = Releases.named(request.getTarget());
+        if (release == null) {
+            callback.refused(Refusal.UNKNOWN_RELEASE);
+            return;
+        }
+        requests.enterUpToDate(authorizer, Authorization::root, callback, _ -> {
+            var _ = new PeerVersions(engine)
+                    .ofAllMembers()
+                    .thenAccept(responses -> step(request, release.withoutPatch(), responses, callback))
+                    .exceptionally(bug -> {
+                        LOG.error("failed to plan the change of release (" + bug + ")");
+                        callback.refused(Refusal.NOT_CAPABLE);
+                        return null;
+                    });
+        });
+    }
+
+    private void step(
+            ChangeReleaseRequest request,
+            Version target,
+            Map<Long, Versions> responses,
+            Callback<ChangeReleaseResponse> callback) {
+        var now = engine.membership();
+        boolean hasV2Content = engine.machine().v2().hasUserKeys();
+        var plan = new ReleasePlan(now, engine.confState(), hasV2Content, target, request.getDowngrade(), responses);
+        var response = plan.describe()
+                .addAllWarnings(warnings(engine.release(), target, hasV2Content))
+                .build();
+        var step = plan.step();
+        if (step == null || request.getDryRun()) {
+            callback.done(response);
+            return;
+        }
+        LOG.notice("changing the release to " + target.shortText() + " on request: " + response.getStep());
+        propose(step, now, response, callback);
+    }
+
+    /// A precondition that fails is no error: the caller's next call finds out why.
+    private void propose(
+            ReleasePlan.Step step,
+            Membership now,
+            ChangeReleaseResponse response,
+            Callback<ChangeReleaseResponse> callback) {
+        var proposer = engine.proposer();
+        switch (step) {
+            case ReleasePlan.Step.SetDowngrade(var target) ->
+                proposer.proposeInternal(Members.setDowngrade(target), then(callback, response));
+            case ReleasePlan.Step.SetVersion(var version, boolean conditional) -> {
+                if (conditional) {
+                    proposer.proposeInternal(Members.setVersionIf(now, version), then(callback, response));
+                } else if (Feature.V3_MEMBERSHIP_ENTRIES.in(version)) {
+                    proposer.proposeInternal(Members.setVersionV3(version), then(callback, response));
+                } else {
+                    proposer.proposeV2(Members.setVersion(0, version), then(callback, response));
+                }
+            }
+        }
+    }
+
+    private static <T> Callback<T> then(Callback<ChangeReleaseResponse> callback, ChangeReleaseResponse response) {
+        return Callback.onTheWayTo(callback, _ -> callback.done(response));
+    }
+
+    private List<String> warnings(Version from, Version to, boolean hasV2Content) {
+        boolean losesV2Api = Feature.V2_API_BY_DEFAULT.in(from)
+                && !Feature.V2_API_BY_DEFAULT.in(to)
+                && !engine.config().settings().isSet("enable-v2");
+        return hasV2Content && losesV2Api
+                ? List.of("the v2 store has keys, and release " + to.shortText()
+                        + " serves them only on members that were started with --enable-v2")
+                : List.of();
+    }
+}
