@@ -63,6 +63,9 @@ public final class ClusterSimulation {
     /// Of clusters that can be downgraded, one in so many is, in the middle of the faults.
     private static final int ONCE_DOWNGRADED = 3;
 
+    /// One cluster in so many changes its release repeatedly; never one that is downgraded by etcd's protocol.
+    private static final int ONCE_CHANGED = 3;
+
     /// Of clusters that can have learners, one in so many gets one before the faults.
     private static final int ONCE_WITH_LEARNER = 3;
 
@@ -72,6 +75,7 @@ public final class ClusterSimulation {
     private final long seed;
     private final Version release;
     private final boolean downgrades;
+    private final boolean changesRelease;
     private final int founders;
     private final boolean lastIsLate;
     private final Random random;
@@ -112,6 +116,7 @@ public final class ClusterSimulation {
         this.lastIsLate = founders > 2 && Math.floorMod(seed, WITHOUT_ONE) == 1;
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
         this.downgrades = Feature.DOWNGRADE.in(release) && Math.floorMod(seed, ONCE_DOWNGRADED) == 0;
+        this.changesRelease = Math.floorMod(seed, ONCE_CHANGED) == 2;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.simLimits = SimLimits.any(child());
@@ -202,7 +207,7 @@ public final class ClusterSimulation {
         }
         faultSchedule.begin();
         faultSchedule.clearNames();
-        if (Feature.LEARNERS.in(release)) {
+        if (Feature.LEARNERS.in(release) || changesRelease) {
             faultSchedule.promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
@@ -217,9 +222,13 @@ public final class ClusterSimulation {
         if (downgrades) {
             eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
         }
+        var releaseChanges = changesRelease ? changeReleasesUntil(end, v2Clients != null) : null;
         eventQueue.runUntil(end);
         trace.add("all troubles are over");
         faultSchedule.end();
+        if (releaseChanges != null) {
+            finalChecks.await(releaseChanges::unfinished);
+        }
         // A rehearsal takes its time, too: no run has both.
         int ending = random.nextInt(ONCE_CALM);
         finalChecks.pass(ending == 0 ? CALM : 0);
@@ -269,6 +278,15 @@ public final class ClusterSimulation {
         }
     }
 
+    private ReleaseChanges changeReleasesUntil(long end, boolean needsV2) {
+        var targets = Releases.ALL.stream()
+                .filter(target -> !needsV2 || Feature.V2_API.in(target))
+                .toList();
+        var changes = new ReleaseChanges(eventQueue, trace, child(), hosts, referenceLog, targets);
+        changes.runUntil(end);
+        return changes;
+    }
+
     /// Asks every member that serves; the request may fail at all of them.
     private void downgrade() {
         var request = DowngradeRequest.newBuilder()
@@ -297,6 +315,7 @@ public final class ClusterSimulation {
                 .add("events", "snapshots", network.snapshots())
                 .add("events", "members changed", configurations - founders)
                 .add("events", "downgrades", referenceLog.downgradeTarget() == null ? 0 : 1)
+                .add("events", "release changes", referenceLog.releaseChanges())
                 .add("events", "promotions", referenceLog.promotions())
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
                 .add("releases", release.shortText(), 1)
@@ -512,8 +531,8 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public Version release() {
-            return release;
+        public boolean mayHave(Feature feature) {
+            return changesRelease || feature.in(release);
         }
 
         @Override

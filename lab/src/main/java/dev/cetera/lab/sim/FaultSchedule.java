@@ -5,7 +5,6 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.Fault;
 import dev.cetera.version.Feature;
-import dev.cetera.version.Version;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -73,8 +72,8 @@ final class FaultSchedule {
         /// A new host, which is no member yet.
         Host another();
 
-        /// The release with which the cluster began.
-        Version release();
+        /// Whether the cluster has a feature now, or may get it by a change of release.
+        boolean mayHave(Feature feature);
 
         /// Whether the log says that it is a member.
         boolean isToRun(Host host);
@@ -435,7 +434,7 @@ final class FaultSchedule {
         }
         changing();
         var added = faultTarget.another();
-        boolean asLearner = Feature.LEARNERS.in(faultTarget.release()) && random.nextInt(3) != 0;
+        boolean asLearner = Feature.LEARNERS.in(referenceLog.clusterVersion()) && random.nextInt(3) != 0;
         operators.add(through, added, asLearner, () -> {
             changing = false;
             addAgain(added);
@@ -481,7 +480,7 @@ final class FaultSchedule {
     private boolean move(Host through, List<Host> up) {
         var member = up.get(random.nextInt(up.size()));
         // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
-        boolean mayRace = Feature.UPDATE_REPLACES_LEARNER_MARK.in(faultTarget.release())
+        boolean mayRace = faultTarget.mayHave(Feature.UPDATE_REPLACES_LEARNER_MARK)
                 && referenceLog.learners().contains(member.memberId());
         if (!isWell(up) || mayRace) {
             return false;

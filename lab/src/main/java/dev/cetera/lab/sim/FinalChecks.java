@@ -211,7 +211,7 @@ final class FinalChecks {
             if (host.services() == null) {
                 return host + " does not serve";
             }
-            var version = Objects.requireNonNullElse(referenceLog.downgradeTarget(), release.withoutPatch());
+            var version = expectedVersion();
             if (!host.desk().clusterVersion().equals(version.text())) {
                 return host + " takes " + host.desk().clusterVersion() + " for the cluster's version";
             }
@@ -222,6 +222,12 @@ final class FinalChecks {
             }
         }
         return null;
+    }
+
+    private Version expectedVersion() {
+        var requested =
+                referenceLog.releaseChanges() > 0 ? referenceLog.clusterVersion() : referenceLog.downgradeTarget();
+        return Objects.requireNonNullElse(requested, release.withoutPatch());
     }
 
     private @Nullable String unequal() {
@@ -380,10 +386,10 @@ final class FinalChecks {
     void findDamage() throws Exception {
         var suspects = members();
         // There is no hash where all is compacted up to the newest revision.
-        boolean isComparable =
-                referenceLog.model().compacted() < referenceLog.model().revision()
-                        && !referenceLog.access().enabled()
-                        && (referenceLog.model().hash() != null || !Feature.EMPTY_STORE_HASH_SKIPPED.in(release));
+        boolean isComparable = referenceLog.model().compacted()
+                        < referenceLog.model().revision()
+                && !referenceLog.access().enabled()
+                && (referenceLog.model().hash() != null || !Feature.EMPTY_STORE_HASH_SKIPPED.in(expectedVersion()));
         if (simLimits.checkNanos() == 0 || suspects.size() < 2 || !isComparable) {
             return;
         }

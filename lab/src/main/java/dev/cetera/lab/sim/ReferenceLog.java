@@ -18,6 +18,7 @@ import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.membershippb.ClusterVersionSetRequest;
 import dev.cetera.auth.AuthStore;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
@@ -38,6 +39,7 @@ import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -143,6 +145,8 @@ final class ReferenceLog {
     private int checkpoints;
     private final Map<Long, List<String>> peerUrls = new TreeMap<>();
     private @Nullable Version downgradeTarget;
+    private long lastReleaseChange;
+    private int releaseChanges;
 
     /// From this index on members may rebuild the v2 store from the backend, so that its indexes differ.
     private long v2StoreRebuiltFrom = Long.MAX_VALUE;
@@ -354,6 +358,12 @@ final class ReferenceLog {
         var decoded = EntryPayload.decode(entry.data());
         var version = Members.versionSetBy(decoded);
         if (version != null) {
+            check(
+                    !VersionPolicy.isDecided(clusterVersion)
+                            || version.equals(clusterVersion)
+                            || version.equals(downgradeTarget),
+                    () -> "entry " + entry.index() + " moves the cluster version from " + clusterVersion + " to "
+                            + version + " unasked");
             clusterVersion = version;
         }
         switch (decoded) {
@@ -380,9 +390,44 @@ final class ReferenceLog {
             published.add(new Member.Attributes(attributes.getName(), attributes.getClientUrlsList()).json());
         } else if (request.hasClusterVersionSet()) {
             v2StoreRebuiltFrom = Math.min(v2StoreRebuiltFrom, committed.size());
+            if (request.getClusterVersionSet().hasPrecondition()) {
+                changeRelease(request.getClusterVersionSet());
+            }
         } else if (request.getDowngradeInfoSet().getEnabled()) {
             downgradeTarget = Version.parse(request.getDowngradeInfoSet().getVer());
         }
+    }
+
+    /// Runs with v2 clients never ask for a release that cannot hold their keys.
+    private void changeRelease(ClusterVersionSetRequest request) {
+        var expected = request.getPrecondition();
+        var target = Version.parse(request.getVer());
+        int maxLearners =
+                Feature.CONFIGURABLE_LEARNER_LIMIT.in(target) ? Integer.MAX_VALUE : Feature.LEARNERS.in(target) ? 1 : 0;
+        if (Objects.equals(Version.parse(expected.getVer()), clusterVersion)
+                && Set.copyOf(expected.getMemberIDsList()).equals(members)
+                && learners.size() <= maxLearners) {
+            clusterVersion = target;
+            lastReleaseChange = committed.size();
+            releaseChanges++;
+            if (!Feature.LEASE_CHECKPOINTS.in(target)) {
+                storedCheckpoints.clear();
+            }
+        }
+    }
+
+    @Nullable
+    Version clusterVersion() {
+        return clusterVersion;
+    }
+
+    /// The index of the last entry that changed the release on request; 0 for none.
+    long lastReleaseChange() {
+        return lastReleaseChange;
+    }
+
+    int releaseChanges() {
+        return releaseChanges;
     }
 
     /// The target of the last downgrade that was enabled; null if there was none.
@@ -427,7 +472,10 @@ final class ReferenceLog {
     }
 
     private void checkpoint(LeaseCheckpoint checkpoint) {
-        check(Feature.LEASE_CHECKPOINTS.in(clusterVersion), () -> "a lease checkpoint at version " + clusterVersion);
+        // One may be in flight during a downgrade.
+        check(
+                Feature.LEASE_CHECKPOINTS.in(clusterVersion) || releaseChanges > 0,
+                () -> "a lease checkpoint at version " + clusterVersion);
         boolean clears = checkpoint.getRemainingTTL() == 0;
         checkpoints += clears ? 0 : 1;
         if (!clears && Feature.LEASE_CHECKPOINTS_PERSISTED.in(clusterVersion)) {

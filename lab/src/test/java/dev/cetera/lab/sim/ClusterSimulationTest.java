@@ -47,7 +47,8 @@ class ClusterSimulationTest {
                 "leases ended",
                 "promotions",
                 "lease checkpoints",
-                "downgrades")) {
+                "downgrades",
+                "release changes")) {
             assertThat(sum.of("events", event)).as(event).isPositive();
         }
         assertThat(sum.of("events", "crashes")).isGreaterThan(SEEDS);

@@ -1,0 +1,115 @@
+package dev.cetera.lab.sim;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.node.Callback;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/// Changes the cluster's release under faults, as `ceteractl cluster upgrade` and `downgrade` do: it repeats the
+/// request at random members. It abandons some changes halfway for another target, and finishes the last one after the
+/// faults. Confined to the simulation's thread.
+final class ReleaseChanges {
+    private static final int MAX_PAUSE_MILLIS = 400;
+
+    /// One request in so many abandons an unfinished change.
+    private static final int ONCE_ABANDONED = 15;
+
+    private final EventQueue eventQueue;
+    private final Trace trace;
+    private final Random random;
+    private final List<Host> hosts;
+    private final ReferenceLog referenceLog;
+    private final List<Version> releases;
+
+    /// Null between two changes.
+    private @Nullable Version target;
+
+    /// @param releases the possible targets
+    ReleaseChanges(
+            EventQueue eventQueue,
+            Trace trace,
+            Random random,
+            List<Host> hosts,
+            ReferenceLog referenceLog,
+            List<Version> releases) {
+        this.eventQueue = eventQueue;
+        this.trace = trace;
+        this.random = random;
+        this.hosts = hosts;
+        this.referenceLog = referenceLog;
+        this.releases = releases;
+    }
+
+    /// Starts changes until `end`, and continues the last one until it is complete.
+    void runUntil(long end) {
+        eventQueue.in((1 + random.nextInt(MAX_PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+            boolean mayStart = eventQueue.now() < end;
+            if (mayStart && random.nextInt(ONCE_ABANDONED) == 0) {
+                target = releases.get(random.nextInt(releases.size())).withoutPatch();
+            }
+            var wanted = target;
+            if (wanted != null) {
+                request(hosts.get(random.nextInt(hosts.size())), wanted);
+            }
+            if (mayStart || wanted != null) {
+                runUntil(end);
+            }
+        });
+    }
+
+    /// Returns what is still to be done, or null.
+    @Nullable
+    String unfinished() {
+        return target == null ? null : "the change of release to " + target + " never completes";
+    }
+
+    private void request(Host host, Version wanted) {
+        var current = referenceLog.clusterVersion();
+        if (!host.isUp() || host.services() == null || current == null) {
+            return;
+        }
+        var request = ChangeReleaseRequest.newBuilder()
+                .setTarget(wanted.shortText())
+                .setDowngrade(VersionPolicy.isUpgrade(wanted, current))
+                .build();
+        long lastChange = referenceLog.lastReleaseChange();
+        host.soon(host.life(), 0, () -> {
+            trace.add(host.name, "is asked for release", wanted);
+            host.desk().changeRelease(request, new Callback<>() {
+                @Override
+                public void done(ChangeReleaseResponse response) {
+                    if (response.getComplete()) {
+                        checkHandover(response, lastChange);
+                    }
+                    if (response.getComplete() && wanted.equals(target)) {
+                        target = null;
+                    }
+                }
+
+                @Override
+                public void refused(Refusal why) {}
+            });
+        });
+    }
+
+    /// No member may replay the last change or an entry before it, or send one to a new member.
+    private void checkHandover(ChangeReleaseResponse response, long lastChange) {
+        for (var host : hosts) {
+            boolean listed = host.isUp()
+                    && response.getMembersList().stream().anyMatch(member -> member.getID() == host.memberId());
+            if (listed && host.engine().appliedIndex() > 0) {
+                long base = host.log().baseIndex();
+                long first = host.engine().firstIndex();
+                ReferenceLog.check(
+                        base >= lastChange && first > lastChange,
+                        () -> "the change of release at entry " + lastChange + " is complete, but " + host
+                                + " has a snapshot at " + base + " and entries from " + first);
+            }
+        }
+    }
+}
