@@ -74,7 +74,8 @@ public final class FindingsPrinter {
         return report.toString();
     }
 
-    static String escape(String text) {
+    /// Replaces control characters by escapes.
+    public static String escape(String text) {
         return CONTROL.matcher(text)
                 .replaceAll(match -> Matcher.quoteReplacement(
                         "\\u%04x".formatted(match.group().codePointAt(0))));

@@ -11,17 +11,31 @@ public final class ClusterCommands {
             "cluster <subcommand>",
             "Examines or changes the cluster as a whole",
             List.of(),
-            List.of(Command.<Session>of(
-                            "doctor",
-                            "Reports the cluster's problems and their remedies, without changing anything",
-                            // A method reference would load the class at every start.
-                            session -> DoctorCommand.run(session),
-                            Flag.text(
-                                    "target", "", "also judge whether a change to this release, such as 3.6, is safe"))
-                    .telling("""
+            List.of(
+                    Command.<Session>of(
+                                    "doctor",
+                                    "Reports the cluster's problems and their remedies, without changing anything",
+                                    // A method reference would load the class at every start.
+                                    session -> DoctorCommand.run(session),
+                                    Flag.text(
+                                            "target",
+                                            "",
+                                            "also judge whether a change to this release, such as 3.6, is safe"))
+                            .telling("""
                             Exit codes: 0 healthy, 10 warning, 11 unsafe. Any other code means that the examination failed.
 
-                            """)));
+                            """),
+                    changeRelease("upgrade", "Raises the release that the cluster presents, online", false),
+                    changeRelease("downgrade", "Lowers the release that the cluster presents, online", true)));
 
     private ClusterCommands() {}
+
+    private static Command<Session> changeRelease(String name, String summary, boolean downgrade) {
+        return Command.of(
+                name + " <release>",
+                summary,
+                session -> ChangeReleaseCommand.run(session, downgrade),
+                Flag.bool("dry-run", false, "run the checks and print the plan, without changing anything"),
+                Flag.duration("timeout", "0s", "how long to wait for members; 0 waits without limit"));
+    }
 }

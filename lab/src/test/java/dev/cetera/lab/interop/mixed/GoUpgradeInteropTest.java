@@ -1,10 +1,13 @@
 package dev.cetera.lab.interop.mixed;
 
 import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -13,8 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A rolling upgrade of the Go members of a cluster that also has a Cetera member.
 ///
-/// Cetera never lets the release rise unasked, so it holds the cluster version back like a member that is not
-/// upgraded yet.
+/// Cetera never lets the release rise unasked, so it holds the cluster version back until `ceteractl cluster upgrade`.
 @Tag("interop")
 class GoUpgradeInteropTest {
     @RegisterExtension
@@ -26,7 +28,7 @@ class GoUpgradeInteropTest {
 
     @ParameterizedTest(name = "from {0}", allowZeroInvocations = true)
     @MethodSource("releases")
-    void theUpgradeFinishesWhenCeteraIsReplacedToo(String release) throws Exception {
+    void theUpgradeFinishesOnRequest(String release) throws Exception {
         String target = Releases.next(release);
         Program older = Program.etcd(release);
         Program newer = Program.etcd(target);
@@ -36,17 +38,33 @@ class GoUpgradeInteropTest {
                 cluster,
                 release,
                 List.of(CETERA.withFlags("--initial-cluster-release=" + release), older, older));
+        Member last = cluster.member(2);
+        // The endpoint is an etcd member, so the command must find the Cetera member itself.
+        var upgrade = Tools.ceteractl(cluster.member(1), null, "cluster", "upgrade", target);
 
         mixed.replace(cluster.member(1), newer);
         mixed.lead(cluster.member(0));
-        mixed.replace(cluster.member(2), newer);
+        var output = evidence.directory().resolve("upgrade.txt");
+        var waiting = new ProcessBuilder(upgrade)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            cluster.eventually(
+                    "the command names the member that it waits for",
+                    () -> Files.readString(output)
+                            .contains("member " + last.name() + " must be restarted with etcd " + target));
+        } finally {
+            waiting.destroyForcibly().waitFor();
+        }
+        mixed.replace(last, newer);
         mixed.addUserAndLease(cluster.member(0));
         mixed.lead(cluster.member(1));
         mixed.awaitLeaseExpiry();
 
-        cluster.member(0).terminate();
-        cluster.member(0).start(newer);
+        assertThat(Tools.run(upgrade)).endsWith("The cluster presents release " + target + ".\n");
         mixed.awaitRelease(target);
+        mixed.replace(cluster.member(0), newer);
         mixed.replace(cluster.member(0), CETERA);
         mixed.lead(cluster.member(0));
         mixed.verify();

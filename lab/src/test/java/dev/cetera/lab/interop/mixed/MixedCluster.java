@@ -9,12 +9,16 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -71,6 +75,13 @@ final class MixedCluster {
         mixed.accounts.add(Accounts.ROOT, cluster.member(0));
         mixed.addUserAndLease(cluster.member(0));
         return mixed;
+    }
+
+    /// Creates a certificate whose common name makes root the user of every request without a token.
+    static ClusterTls rootCertificate(Path directory) {
+        var authority = new TestAuthority(directory, "authority");
+        var signed = authority.sign("member", Wish.of(Accounts.ROOT, "IP:127.0.0.1"));
+        return new ClusterTls(authority.file(), signed.certificate(), signed.key());
     }
 
     static boolean isCetera(Member member) {

@@ -6,13 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.lab.cluster.Cluster;
-import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -113,10 +110,7 @@ class ReplacementInteropTest {
         if (variant != Variant.TLS_AND_AUTH) {
             return Cluster.of(evidence.directory(), 3, FLAGS);
         }
-        // The common name makes root the user of every request without a token.
-        var authority = new TestAuthority(evidence.directory(), "authority");
-        var signed = authority.sign("member", Wish.of(Accounts.ROOT, "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var tls = MixedCluster.rootCertificate(evidence.directory());
         return Cluster.encrypted(tls, evidence.directory(), 3, FLAGS);
     }
 

@@ -2,12 +2,15 @@ package dev.cetera.lab.interop.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Runs client programs that must succeed. Each of them has its own timeout.
 final class Tools {
@@ -22,6 +25,25 @@ final class Tools {
                 "--dial-timeout=30s"));
         command.addAll(List.of(arguments));
         return run(command);
+    }
+
+    /// Returns the command line of ceteractl for `member`. A change of release gives up after a minute.
+    static List<String> ceteractl(Member member, @Nullable ClusterTls tls, String... arguments) {
+        var command = new ArrayList<>(List.of(
+                "env",
+                "CETERA_BUILD=never",
+                Program.repository().resolve("bin/ceteractl").toString(),
+                "--endpoints=" + member.endpoint(),
+                "--command-timeout=30s",
+                "--dial-timeout=30s"));
+        if (tls != null) {
+            command.addAll(List.of("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
+        }
+        command.addAll(List.of(arguments));
+        if (command.contains("upgrade") || command.contains("downgrade")) {
+            command.add("--timeout=1m");
+        }
+        return command;
     }
 
     /// Returns the standard output and the standard error of `command`.

@@ -1,0 +1,78 @@
+package dev.cetera.ctl.command.cluster;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
+import dev.cetera.api.ceterapb.ChangeReleaseResponse;
+import dev.cetera.api.ceterapb.ReleaseGrpc;
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.ctl.rpc.Rpc;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Session;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Sends requests for a change of release to any member that serves them. The endpoints of the flags may be etcd
+/// members or fail meanwhile, so the client URLs of all members are tried too. Confined to the session's thread.
+final class ReleaseClient {
+    private static final Set<String> PERMANENT_ERRORS =
+            Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text(), Refusal.UNKNOWN_RELEASE.text());
+
+    /// No member responded this time.
+    static final class UnavailableException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UnavailableException(String message) {
+            super(message);
+        }
+    }
+
+    private final Rpc rpc;
+    private final Duration timeout;
+
+    /// The one that responded last comes first.
+    private final List<String> endpoints;
+
+    ReleaseClient(Session session) throws CommandException, IOException {
+        var all = new LinkedHashSet<>(session.target().endpoints());
+        session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+                .getMembersList()
+                .forEach(member -> all.addAll(member.getClientURLsList()));
+        this.endpoints = new ArrayList<>(all);
+        this.rpc = session.connect(session.target().at(endpoints));
+        this.timeout = session.timeout();
+    }
+
+    /// @throws CommandException if repeating the request cannot help
+    ChangeReleaseResponse change(ChangeReleaseRequest request) throws CommandException, UnavailableException {
+        String failure = null;
+        for (var endpoint : List.copyOf(endpoints)) {
+            try {
+                var response = rpc.callAt(endpoint, ReleaseGrpc.getChangeMethod(), request, timeout);
+                endpoints.remove(endpoint);
+                endpoints.addFirst(endpoint);
+                return response;
+            } catch (RpcException e) {
+                var message = String.valueOf(e.getMessage());
+                if (PERMANENT_ERRORS.contains(message)) {
+                    throw new CommandException(ExitCode.ERROR, message);
+                }
+                if (failure == null && !message.contains("code = Unimplemented")) {
+                    failure = endpoint + ": " + message;
+                }
+            }
+        }
+        if (failure == null) {
+            throw new CommandException(
+                    ExitCode.ERROR,
+                    "no member can change the release; replace at least one by Cetera, or follow etcd's own procedure");
+        }
+        throw new UnavailableException(failure);
+    }
+}

@@ -1,0 +1,125 @@
+package dev.cetera.lab.interop.mixed;
+
+import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// `ceteractl cluster upgrade` and `downgrade` between real etcd releases, under constant writes.
+@Tag("interop")
+class ReleaseChangeInteropTest {
+    /// The strict check would delay each change of membership until all members have been connected for 5 s.
+    private static final String LENIENT = "--strict-reconfig-check=false";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    static List<Arguments> cases() {
+        var cases = new ArrayList<Arguments>();
+        for (String release : Releases.fullMatrix() ? Releases.selected() : Releases.selectedOf("3.7")) {
+            cases.add(Arguments.of(release, true));
+            if (Releases.fullMatrix()) {
+                cases.add(Arguments.of(release, false));
+            }
+        }
+        return cases;
+    }
+
+    @ParameterizedTest(name = "to {0}, with TLS and auth: {1}", allowZeroInvocations = true)
+    @MethodSource("cases")
+    void from32ToALaterReleaseAndBackTo33(String release, boolean secure) throws Exception {
+        var tls = secure ? MixedCluster.rootCertificate(evidence.directory()) : null;
+        var cluster = tls == null
+                ? Cluster.of(evidence.directory(), 3, LENIENT)
+                : Cluster.encrypted(tls, evidence.directory(), 3, LENIENT);
+        var oldest = Program.etcd("3.2");
+        var mixed = MixedCluster.start(evidence, cluster, "3.2", List.of(oldest, oldest, oldest));
+        var first = cluster.member(0);
+        if (secure) {
+            mixed.accounts().enable(first);
+        }
+        for (Member member : cluster.members()) {
+            mixed.writers().awaitMore(30);
+            member.terminate();
+            member.start(CETERA);
+        }
+        mixed.awaitRelease("3.3");
+
+        assertThat(Tools.run(Tools.ceteractl(first, tls, "cluster", "upgrade", release)))
+                .endsWith("The cluster presents release " + release + ".\n");
+        handOver(mixed, release);
+        mixed.addUserAndLease(first);
+        for (Member member : cluster.members()) {
+            mixed.replace(member, CETERA);
+        }
+
+        assertThat(Tools.run(Tools.ceteractl(first, tls, "cluster", "downgrade", "3.3")))
+                .endsWith("The cluster presents release 3.3.\n");
+        handOver(mixed, "3.3");
+        mixed.verify();
+    }
+
+    /// Lets a new etcd member join, and hands every directory to etcd. The first one is handed over at once, after a
+    /// `kill -9`, so that it holds only what was durable when the command returned.
+    private static void handOver(MixedCluster mixed, String release) throws Exception {
+        var cluster = mixed.cluster();
+        var etcd = Program.etcd(release);
+        var leader = cluster.leader();
+        var killed = cluster.others(leader).getFirst();
+        killed.kill();
+        killed.start(etcd);
+        mixed.awaitRelease(release);
+
+        var joiner = cluster.add("joiner-" + release, leader);
+        mixed.awaitListed(joiner);
+        mixed.restart(joiner, etcd);
+        mixed.verifyLeasesAndUsers(joiner);
+        cluster.remove(joiner, leader);
+        joiner.kill();
+
+        for (Member member : cluster.others(killed)) {
+            mixed.replace(member, etcd);
+        }
+        mixed.verifyLeasesAndUsers(leader);
+    }
+
+    @Test
+    void theCommandsOfTheManualRun() throws Exception {
+        var member = evidence.closing(Member.in(evidence.directory(), "member")).start(CETERA);
+        var commands = Files.readAllLines(Program.repository().resolve("docs/upgrading.md")).stream()
+                .filter(line -> line.startsWith("ceteractl "))
+                .map(line -> line.replaceFirst("\\s+#.*", ""))
+                .toList();
+        var versions = new ArrayList<String>();
+        for (String command : commands) {
+            var words = command.substring("ceteractl ".length())
+                    .replace(
+                            "backup.db",
+                            evidence.directory().resolve("backup.db").toString())
+                    .split(" ");
+            Tools.run(Tools.ceteractl(member, null, words));
+            addIfNew(versions, member);
+        }
+        assertThat(versions).containsExactly("3.3", "3.7", "3.5");
+    }
+
+    private static void addIfNew(List<String> versions, Member member) throws IOException, InterruptedException {
+        var version = member.get("/version").body().replaceFirst(".*\"etcdcluster\":\"(\\d\\.\\d).*", "$1");
+        if (versions.isEmpty() || !versions.getLast().equals(version)) {
+            versions.add(version);
+        }
+    }
+}
