@@ -304,6 +304,11 @@ public final class V2Store implements V2Reader {
                 : Math.max(0, TreeNode.bytes(pathLength + valueLength) - node.bytes);
     }
 
+    /// Whether a directory has children. Unlike a read, this includes hidden ones.
+    public boolean hasChildren(String path) {
+        return find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren();
+    }
+
     /// One more with each change of any key.
     public long index() {
         return view.index;

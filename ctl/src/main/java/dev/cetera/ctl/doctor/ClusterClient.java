@@ -8,6 +8,7 @@ import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.api.etcdserverpb.StatusResponse;
 import dev.cetera.client.transport.ConnectFailures;
+import dev.cetera.ctl.doctor.MemberDiscovery.Members;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.ctl.rpc.ConnectionDiagnosis;
 import dev.cetera.ctl.rpc.Rpc;
@@ -177,10 +178,16 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /// Probes the members again after a pause, and while one of them has no leader, for as long as an election takes. A
-    /// member that no longer responds is reported as unreachable and left out.
-    List<Sample> sampleAgain(List<MemberState> members, Findings findings) throws InterruptedException {
-        var samples = members.stream().map(member -> new Sample(member, member)).toList();
+    /// Probes the members again after a pause. While one has no leader, or no majority responds, that is repeated for
+    /// as
+    /// long as an election takes. A member that no longer responds is reported as unreachable and left out.
+    List<Sample> sampleAgain(Members members, Findings findings) throws InterruptedException {
+        var samples = members.reached().stream()
+                .map(member -> new Sample(member, member))
+                .toList();
+        if (members.listed().size() == 1 && isSettled(samples, members)) {
+            return samples;
+        }
         for (int round = 0; round < ELECTION_SAMPLES; round++) {
             pause();
             var probes = parallel(samples, sample -> probe(sample.first().endpoint()));
@@ -196,11 +203,24 @@ final class ClusterClient implements AutoCloseable {
                 }
             }
             samples = next;
-            if (samples.stream().noneMatch(sample -> sample.last().lacksLeader())) {
+            if (isSettled(samples, members)) {
                 break;
             }
         }
         return samples;
+    }
+
+    /// A minority that has just lost the others still names a leader.
+    private static boolean isSettled(List<Sample> samples, Members members) {
+        var voters = members.listed().stream()
+                .filter(member -> !member.getIsLearner())
+                .map(Member::getID)
+                .toList();
+        long responding = samples.stream()
+                .filter(sample -> voters.contains(sample.last().id()))
+                .count();
+        return 2 * responding > voters.size()
+                && samples.stream().noneMatch(sample -> sample.last().lacksLeader());
     }
 
     /// Lets members apply the entries that were in flight during the previous requests.

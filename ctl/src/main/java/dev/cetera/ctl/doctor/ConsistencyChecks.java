@@ -11,6 +11,9 @@ import java.util.stream.Collectors;
 /// Compares the revisions, auth revisions and member lists of live members. A value counts only if it was the same in
 /// both samples of its member. Stateless.
 final class ConsistencyChecks {
+    private static final String REPLACE_DIFFERING =
+            "ceteractl member remove ID  # for the member that differs; then add it again";
+
     private ConsistencyChecks() {}
 
     static void run(List<Sample> all, Findings findings) {
@@ -21,12 +24,7 @@ final class ConsistencyChecks {
         byIndex.forEach((index, samples) -> {
             var revisions = differences(samples, member -> known(member.revision()));
             if (!revisions.isEmpty()) {
-                findings.add(
-                        Severity.UNSAFE,
-                        Check.REVISION_MISMATCH,
-                        Findings.CLUSTER,
-                        "members have different revisions after the same entry " + index + ": " + revisions,
-                        "ceteractl member remove ID  # for the member that differs; then add it again");
+                revisionMismatch(index, revisions, findings);
             }
         });
         long committed = all.stream()
@@ -51,13 +49,22 @@ final class ConsistencyChecks {
         }
     }
 
+    static void revisionMismatch(long index, String revisions, Findings findings) {
+        findings.add(
+                Severity.UNSAFE,
+                Check.REVISION_MISMATCH,
+                Findings.CLUSTER,
+                "members have different revisions after the same entry " + index + ": " + revisions,
+                REPLACE_DIFFERING);
+    }
+
     static void authRevisionMismatch(String revisions, Findings findings) {
         findings.add(
                 Severity.WARNING,
                 Check.AUTH_REVISION_MISMATCH,
                 Findings.CLUSTER,
                 "members have different auth revisions, so some may reject writes that others apply: " + revisions,
-                "ceteractl member remove ID  # for the member that differs; then add it again");
+                REPLACE_DIFFERING);
     }
 
     private static String known(long value) {

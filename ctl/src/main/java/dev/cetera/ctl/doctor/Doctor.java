@@ -4,9 +4,11 @@ import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.version.Version;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,7 @@ public final class Doctor {
             var members = new MemberDiscovery(client, findings).discover();
             if (!members.reached().isEmpty()) {
                 var hashes = HashCheck.run(client, members.reached(), findings);
-                var samples = client.sampleAgain(members.reached(), findings);
+                var samples = client.sampleAgain(members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
                 ConsistencyChecks.run(samples, findings);
                 AlarmChecks.run(client, samples, findings);
@@ -44,6 +46,28 @@ public final class Doctor {
                 ReleaseChecks.run(client, members, findings);
             }
             CertificateCheck.run(client, members, Instant.now(), findings);
+        }
+        return findings.sorted();
+    }
+
+    /// Examines the files of stopped members, without writing to them and without using the network.
+    ///
+    /// @param target the release of Go etcd that is to start on the directories as they are; null for none
+    /// @throws CommandException if one is not a data directory, or is in use
+    /// @throws IOException if one cannot be read. Damage is a finding instead.
+    public static List<Finding> examine(List<DataDirectory> directories, @Nullable Version target)
+            throws CommandException, IOException {
+        var findings = new Findings(target);
+        var locks = new ArrayList<Closeable>();
+        try {
+            for (var directory : directories) {
+                locks.add(directory.lock());
+            }
+            DirectoryChecks.run(directories, findings);
+        } finally {
+            for (var lock : locks) {
+                lock.close();
+            }
         }
         return findings.sorted();
     }

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the findings of one examination, and holds the target release on which their severity depends. Confined to
@@ -47,6 +48,15 @@ final class Findings {
 
     void notChecked(String member, String message, String remedy) {
         add(Severity.INFO, Check.NOT_CHECKED, member, message, remedy);
+    }
+
+    /// Whether a member has an unsafe finding of one of these checks.
+    boolean isUnsafe(String member, Check... checks) {
+        var ids = Stream.of(checks).map(Check::id).toList();
+        return all.stream()
+                .anyMatch(each -> each.severity() == Severity.UNSAFE
+                        && each.member().equals(member)
+                        && ids.contains(each.check()));
     }
 
     /// Returns the findings, the most severe first, and otherwise in the order of their addition.

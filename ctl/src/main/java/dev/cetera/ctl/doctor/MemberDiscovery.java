@@ -112,13 +112,7 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
 
     private void missing(Member member, List<Probe> probes) {
         if (member.getClientURLsCount() == 0 && member.getName().isEmpty()) {
-            findings.add(
-                    findings.unsafeWithTarget(),
-                    Check.MEMBER_NOT_STARTED,
-                    name(member),
-                    "was added with the peer URLs " + String.join(",", member.getPeerURLsList())
-                            + " but has never started",
-                    Remedies.remove(member.getID()) + "  # or start it");
+            notStarted(member.getID(), member.getPeerURLsList(), findings);
             return;
         }
         var causes = probes.stream()
@@ -126,6 +120,15 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                 .map(probe -> probe.state() == null ? probe.failure() : probe.endpoint() + ": another member responds")
                 .collect(Collectors.joining("; "));
         unreachable(member.getID(), name(member), causes.isEmpty() ? "it advertises no client URL" : causes, findings);
+    }
+
+    static void notStarted(long id, List<String> peerUrls, Findings findings) {
+        findings.add(
+                findings.unsafeWithTarget(),
+                Check.MEMBER_NOT_STARTED,
+                Long.toHexString(id),
+                "was added with the peer URLs " + String.join(",", peerUrls) + " but has never started",
+                Remedies.remove(id) + "  # or start it");
     }
 
     static void unreachable(long id, String name, String cause, Findings findings) {

@@ -1,5 +1,7 @@
 package dev.cetera.ctl.doctor;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.DowngradeRequest;
@@ -10,15 +12,20 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.version.Feature;
 import dev.cetera.version.PatchBugs;
 import dev.cetera.version.PatchDifferences;
+import dev.cetera.version.ReleaseFlags;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Judges the releases of a live cluster's members, and whether the target release can hold its data. Stateless.
 final class ReleaseChecks {
+    private static final Pattern FLAG = Pattern.compile("--?([a-z0-9-]+)");
+
     private ReleaseChecks() {}
 
     static void run(ClusterClient client, Members members, Findings findings) throws InterruptedException {
@@ -37,6 +44,18 @@ final class ReleaseChecks {
             V2Check.run(client.http(), reached, findings);
         }
         var target = findings.target();
+        if (target != null) {
+            var goMembers = reached.stream()
+                    .filter(member -> !member.metrics().isCetera())
+                    .toList();
+            var variables = ClusterClient.parallel(
+                    goMembers,
+                    member ->
+                            client.http().get(member.endpoint(), "/debug/vars").json());
+            for (int i = 0; i < goMembers.size(); i++) {
+                flags(goMembers.get(i).name(), variables.get(i), target, findings);
+            }
+        }
         if (target != null
                 && !target.withoutPatch().equals(cluster)
                 && !reached.stream().allMatch(member -> member.metrics().isCetera())) {
@@ -85,6 +104,29 @@ final class ReleaseChecks {
                     "runs etcd " + release + ", but Go etcd should leave " + release.shortText() + " only from "
                             + needed + " or later",
                     restartWithLastPatch(release));
+        }
+    }
+
+    /// Only the command line is visible, and not the environment or a configuration file.
+    private static void flags(String member, JsonObject variables, Version target, Findings findings) {
+        if (!(variables.get("cmdline") instanceof JsonArray words)) {
+            findings.notChecked(member, "its flags: it does not serve /debug/vars", "");
+            return;
+        }
+        var lacking = words.asList().stream()
+                .map(word -> FLAG.matcher(word.isJsonPrimitive() ? word.getAsString() : ""))
+                .filter(Matcher::lookingAt)
+                .map(match -> match.group(1))
+                .filter(flag -> ReleaseFlags.lacks(target, flag))
+                .distinct()
+                .toList();
+        if (!lacking.isEmpty()) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.TARGET_FLAGS,
+                    member,
+                    "runs with flags that Go etcd " + target.shortText() + " lacks: --" + String.join(", --", lacking),
+                    "# Remove or rename them when you replace the program. Cetera accepts them all.");
         }
     }
 

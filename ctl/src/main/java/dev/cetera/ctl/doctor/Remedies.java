@@ -22,8 +22,11 @@ final class Remedies {
         return remove(memberId) + "  # then add the member again, with an empty data directory";
     }
 
-    /// Quotes a word for a POSIX shell where that is needed.
+    /// Quotes a word for a POSIX shell where that is needed. Control characters are escaped, because a line break would
+    /// start another command of the remedy.
     static String quote(String word) {
-        return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        return word.matches("[\\w@%+=:,./-]+")
+                ? word
+                : "'" + FindingsPrinter.escape(word).replace("'", "'\\''") + "'";
     }
 }

@@ -51,7 +51,8 @@ final class StorageChecks {
     /// @param quota 0 if it is unknown, and negative if there is none
     static void quota(String member, long size, long quota, long revision, Findings findings) {
         long percent = percent(size, quota);
-        if (percent >= QUOTA_WARNING_PERCENT) {
+        // Above the default, either an alarm is reported or the quota is a larger one.
+        if (percent >= QUOTA_WARNING_PERCENT && (quota != 0 || percent <= 100)) {
             findings.add(
                     Severity.WARNING,
                     Check.QUOTA,

@@ -30,7 +30,7 @@ final class V2Check {
                 boolean hasAuth = users.status() == UNAUTHORIZED
                         || (users.json().get("users") instanceof JsonArray all && !all.isEmpty())
                         || hasCustomRole(roles.json());
-                report(Findings.CLUSTER, hasKeys, hasAuth, findings);
+                report(hasKeys, hasAuth, findings);
                 if (target != null && !hasKeys) {
                     findings.notChecked(
                             Findings.CLUSTER,
@@ -56,7 +56,7 @@ final class V2Check {
                                 && new JsonPrimitive("root").equals(object.get("role"))));
     }
 
-    static void report(String member, boolean keys, boolean auth, Findings findings) {
+    static void report(boolean keys, boolean auth, Findings findings) {
         if ((!keys && !auth) || findings.targetHas(Feature.V2_API)) {
             return;
         }
@@ -73,7 +73,7 @@ final class V2Check {
         findings.add(
                 findings.target() == null ? Severity.INFO : Severity.UNSAFE,
                 Check.V2_CONTENT,
-                member,
+                Findings.CLUSTER,
                 "the v2 store has " + String.join(", and ", kinds) + ", which 3.6 and later cannot hold",
                 String.join("\n", remedy));
     }

@@ -44,7 +44,8 @@ public record V2Content(boolean inStore, boolean inWal) {
         };
     }
 
-    private static boolean isCustomRequest(EntryPayload payload) {
+    /// Whether an entry is a v2 request other than the two that set a member's attributes and the cluster version.
+    public static boolean isCustomRequest(EntryPayload payload) {
         return payload instanceof EntryPayload.V2(var request)
                 && !(request.getMethod().equals("PUT")
                         && MEMBERSHIP_PATH.matcher(request.getPath()).matches());

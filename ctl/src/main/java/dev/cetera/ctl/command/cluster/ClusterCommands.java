@@ -20,7 +20,15 @@ public final class ClusterCommands {
                                     Flag.text(
                                             "target",
                                             "",
-                                            "also judge whether a change to this release, such as 3.6, is safe"))
+                                            "also judge whether a change to this release, such as 3.6, is safe"),
+                                    Flag.list(
+                                            "data-dir",
+                                            "",
+                                            "examine this stopped member's data directory instead of the live cluster; repeatable"),
+                                    Flag.list(
+                                            "wal-dir",
+                                            "",
+                                            "the WAL directory of each --data-dir, if they are separate"))
                             .telling("""
                             Exit codes: 0 healthy, 10 warning, 11 unsafe. Any other code means that the examination failed.
 

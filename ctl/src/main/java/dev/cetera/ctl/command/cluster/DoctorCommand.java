@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.cluster;
 
+import dev.cetera.ctl.doctor.DataDirectory;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.doctor.FindingsPrinter;
 import dev.cetera.ctl.doctor.Severity;
@@ -11,6 +12,10 @@ import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The action of `cluster doctor`: prints the findings, and exits with the code of their highest severity. Stateless.
@@ -24,13 +29,36 @@ final class DoctorCommand {
             throw new CommandException(ExitCode.BAD_FEATURE, format.flag() + " not supported as output format");
         }
         var target = target(session);
-        var findings = Doctor.examine(session, target);
+        var directories = directories(session);
+        var findings = directories.isEmpty() ? Doctor.examine(session, target) : Doctor.examine(directories, target);
         session.print(FindingsPrinter.report(findings, target));
         switch (Severity.highest(findings)) {
             case INFO -> {}
             case WARNING -> throw CommandException.told(ExitCode.DOCTOR_WARNING);
             case UNSAFE -> throw CommandException.told(ExitCode.DOCTOR_UNSAFE);
         }
+    }
+
+    private static List<DataDirectory> directories(Session session) throws CommandException {
+        var data = paths(session, "data-dir");
+        var wal = paths(session, "wal-dir");
+        session.needs(wal.isEmpty() || wal.size() == data.size(), "--wal-dir must be given once for each --data-dir");
+        return IntStream.range(0, data.size())
+                .mapToObj(
+                        i -> wal.isEmpty() ? DataDirectory.of(data.get(i)) : new DataDirectory(data.get(i), wal.get(i)))
+                .distinct()
+                .toList();
+    }
+
+    /// An empty value, as from an unset shell variable, must not select the live cluster or the working directory.
+    private static List<Path> paths(Session session, String flag) throws CommandException {
+        if (!session.flags().isGiven(flag)) {
+            return List.of();
+        }
+        var text = session.flags().text(flag);
+        var names = Files.isDirectory(Path.of(text)) ? List.of(text) : List.of(text.split(",", -1));
+        session.needs(!names.contains(""), "empty string is passed to --" + flag + " option");
+        return names.stream().map(name -> Path.of(name).toAbsolutePath()).toList();
     }
 
     private static @Nullable Version target(Session session) throws CommandException {

@@ -10,8 +10,11 @@ import dev.cetera.ctl.doctor.Severity;
 import dev.cetera.ctl.session.Terminal;
 import dev.cetera.lab.cluster.Member;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -106,6 +109,34 @@ record Ceteractl(List<String> globalFlags) {
                             case UNSAFE -> "unsafe 11";
                         });
         return new Report(findings);
+    }
+
+    /// Runs the doctor on the directories of stopped members, and checks that it changes none of their files.
+    static Report onDirectories(String arguments, Member... members) throws IOException {
+        var line = new StringBuilder(arguments);
+        var before = new ArrayList<String>();
+        for (var member : members) {
+            line.append(" --data-dir ").append(member.dataDir());
+            before.addAll(fingerprint(member.dataDir()));
+        }
+        var report = OFFLINE.doctor(line.toString());
+        var after = new ArrayList<String>();
+        for (var member : members) {
+            after.addAll(fingerprint(member.dataDir()));
+        }
+        assertThat(after).isEqualTo(before);
+        return report;
+    }
+
+    /// Any write changes the inode's time of change, even one of the same bytes.
+    private static List<String> fingerprint(Path directory) throws IOException {
+        var all = new ArrayList<String>();
+        try (var files = Files.walk(directory)) {
+            for (var file : files.sorted().toList()) {
+                all.add(file + " " + Files.size(file) + " " + Files.getAttribute(file, "unix:ctime"));
+            }
+        }
+        return all;
     }
 
     private static Result run(Map<String, String> environment, List<String> flags, String arguments) {

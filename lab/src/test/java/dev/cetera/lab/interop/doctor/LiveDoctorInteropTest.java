@@ -8,12 +8,19 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.ctl.doctor.Finding;
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,14 +31,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class LiveDoctorInteropTest {
     /// Only for clusters of one member, which cannot lose an election.
-    private static final String[] FAST_START = {"--heartbeat-interval=10", "--election-timeout=100"};
+    static final String[] FAST_START = {"--heartbeat-interval=10", "--election-timeout=100"};
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Cluster start(int size, Program program, String... flags) throws IOException {
-        return evidence.closing(Cluster.of(evidence.directory(), size, flags))
-                .start(Collections.nCopies(size, program));
+    /// Starts a cluster of one member, and waits until its cluster version is decided.
+    static Cluster single(Evidence evidence, Program program) throws IOException {
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, FAST_START))
+                .start(List.of(program));
+        cluster.eventually(
+                "the cluster has a version",
+                () -> cluster.member(0).get("/version").body().contains("\"etcdcluster\":\"3."));
+        return cluster;
     }
 
     private static Program program(String name) {
@@ -41,7 +53,7 @@ class LiveDoctorInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "cetera"})
     void aHealthyMemberHasNoFaultsAndAFullOneHas(String release) throws Exception {
-        var cluster = start(1, program(release).withFlags("--quota-backend-bytes=1000000"), FAST_START);
+        var cluster = single(evidence, program(release).withFlags("--quota-backend-bytes=1000000"));
         var member = cluster.member(0);
         var ctl = Ceteractl.at(member);
         ctl.ok("put key value");
@@ -58,6 +70,8 @@ class LiveDoctorInteropTest {
         var put = "put big " + "x".repeat(100_000);
         cluster.eventually("the quota is exceeded", () -> ctl.run(put).err().contains("space exceeded"));
         cluster.eventually("the alarm is raised", () -> ctl.ok("alarm list").contains("NOSPACE"));
+        cluster.eventually(
+                "the writes are committed", () -> cluster.status(member).getDbSize() >= 800_000);
         var full = ctl.doctor("");
         assertThat(full.faults()).contains("UNSAFE alarm-nospace m1");
         assertThat(ctl.doctor("--target 3.7").faults())
@@ -70,6 +84,12 @@ class LiveDoctorInteropTest {
         applyRemedy(ctl, full.of("alarm-nospace").getFirst());
         assertThat(ctl.doctor("").faults()).isEmpty();
         ctl.ok("put key again");
+
+        var inUse = Ceteractl.OFFLINE.run("cluster doctor --data-dir " + member.dataDir());
+        assertThat(inUse.code()).isOne();
+        assertThat(inUse.err()).contains(member.dataDir() + " is in use");
+        member.kill();
+        assertThat(Ceteractl.onDirectories("", member).problems()).isEmpty();
     }
 
     private static void applyRemedy(Ceteractl ctl, Finding finding) {
@@ -81,7 +101,8 @@ class LiveDoctorInteropTest {
 
     @Test
     void stoppedMembersAndAlarms() throws Exception {
-        var cluster = start(3, Program.etcd("3.6"));
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
+                .start(Collections.nCopies(3, Program.etcd("3.6")));
         var first = cluster.member(0);
         var ctl = Ceteractl.at(first);
         cluster.moveLeader(first);
@@ -128,11 +149,13 @@ class LiveDoctorInteropTest {
 
     @Test
     void learnersAndMembersThatNeverStarted() throws Exception {
-        var cluster = start(
-                1, Program.etcd("3.6").withFlags("--max-learners=2", "--strict-reconfig-check=false"), FAST_START);
+        var cluster = single(
+                evidence,
+                Program.etcd("3.6").withFlags("--strict-reconfig-check=false").with(Map.of("ETCD_MAX_LEARNERS", "2")));
         var first = cluster.member(0);
         var ctl = Ceteractl.at(first);
         cluster.addLearner("learner", first).start(first.program());
+        ctl.ok("put key value");
         assertThat(ctl.doctor("--target 3.4").faults()).isEmpty();
         assertThat(ctl.doctor("--target 3.3").faults()).containsExactly("UNSAFE learners");
 
@@ -149,7 +172,7 @@ class LiveDoctorInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "cetera"})
     void v2ContentPreventsAReleaseAbove35(String release) throws Exception {
-        var member = start(1, program(release), FAST_START).member(0);
+        var member = single(evidence, program(release)).member(0);
         var ctl = Ceteractl.at(member);
         Ceteractl.v2(member, "mkdir /empty");
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
@@ -163,16 +186,98 @@ class LiveDoctorInteropTest {
                 .contains("has users or roles");
         Ceteractl.v2(member, "auth enable");
         assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE v2-content");
+
+        member.kill();
+        assertThat(Ceteractl.onDirectories("--target 3.6", member).messages("v2-content"))
+                .singleElement()
+                .asString()
+                .contains("has users or roles");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.4", "3.6"})
+    void tlsAndAuthentication(String release) throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "authority");
+        var usual = Wish.of("member", "IP:127.0.0.1");
+        // Valid from a day ago for 25 hours.
+        var signed = authority.sign(
+                "member", new Wish("member", usual.names(), Duration.ofHours(25), usual.purposes(), null));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1, FAST_START));
+        var member = cluster.start(List.of(program(release).withFlags("--bcrypt-cost=4")))
+                .member(0);
+        var client = authority.sign("client", Wish.of("client"));
+        var ctl = Ceteractl.at(member)
+                .with("--cacert=" + authority.file(), "--cert=" + client.certificate(), "--key=" + client.key());
+        ctl.ok("user add root:secret");
+        ctl.ok("user add reader:secret");
+        ctl.ok("auth enable");
+
+        var asRoot = ctl.with("--user=root:secret").doctor("");
+        assertThat(asRoot.faults()).containsOnly("WARNING certificate-expiry m1");
+        assertThat(asRoot.messages("certificate-expiry"))
+                .anyMatch(message -> message.contains("\"CN=member\" of " + member.peerUrl() + " expires"))
+                .anyMatch(message -> message.contains(member.endpoint()));
+        assertThat(asRoot.of("not-checked")).isEmpty();
+
+        var asReader = ctl.with("--user=reader:secret").doctor("");
+        assertThat(asReader.faults()).isEqualTo(asRoot.faults());
+        assertThat(asReader.messages("not-checked")).contains("hashes: only root may request them");
+
+        var rejected = ctl.with("--user=root:wrong").run("cluster doctor");
+        assertThat(rejected.code()).isEqualTo(2);
+        assertThat(rejected.err()).contains("authentication failed");
+
+        // A second voter that never starts costs the quorum, without which nobody can log in.
+        try (var unused = Ports.hold()) {
+            ctl.with("--user=root:secret")
+                    .ok("member add absent --peer-urls https://127.0.0.1:" + unused.getLocalPort());
+            cluster.eventually(
+                    "the leader steps down", () -> member.get("/metrics").body().contains("etcd_server_has_leader 0"));
+            assertThat(ctl.with("--user=root:secret", "--dial-timeout=200ms")
+                            .doctor("")
+                            .faults())
+                    .contains("UNSAFE no-quorum");
+        }
+    }
+
+    @Test
+    void flagsThatTheTargetLacksAndADisabledV2Api() throws Exception {
+        var program = Program.etcd("3.5").withFlags("--enable-v2=false", "-experimental-initial-corrupt-check");
+        var ctl = Ceteractl.at(single(evidence, program).member(0));
+        assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
+        var report = ctl.doctor("--target 3.7");
+        assertThat(report.faults()).containsExactly("WARNING target-flags m1");
+        assertThat(report.messages("target-flags").getFirst())
+                .endsWith(": --enable-v2, --experimental-initial-corrupt-check");
+        assertThat(report.of("not-checked"))
+                .anyMatch(each -> each.message().startsWith("v2 keys and users")
+                        && each.remedy().contains("--data-dir"));
+
+        // etcd 3.5 applies this request, but never responds to it.
+        assertThat(ctl.with("--command-timeout=500ms")
+                        .run("downgrade enable 3.4")
+                        .code())
+                .isOne();
+        Await.await(
+                "the downgrade is found",
+                Cluster.PATIENCE,
+                () -> ctl.doctor("").faults().equals(List.of("WARNING downgrade-enabled")));
     }
 
     @Test
     void aDowngradeLeftEnabled() throws Exception {
-        var cluster = start(1, Program.etcd("3.6"), FAST_START);
+        var cluster = single(evidence, Program.etcd("3.6"));
         var ctl = Ceteractl.at(cluster.member(0));
         ctl.ok("downgrade enable 3.5");
-        var report = ctl.doctor("--target 3.6");
-        assertThat(report.faults()).containsExactly("WARNING downgrade-enabled");
-        applyRemedy(ctl, report.of("downgrade-enabled").getFirst());
+        assertThat(ctl.doctor("--target 3.6").faults()).containsExactly("WARNING downgrade-enabled");
+
+        var member = cluster.member(0);
+        member.terminate();
+        assertThat(Ceteractl.onDirectories("--target 3.6", member).problems())
+                .containsExactly("WARNING downgrade-enabled");
+        member.start(member.program());
+        applyRemedy(ctl, ctl.doctor("").of("downgrade-enabled").getFirst());
         assertThat(ctl.doctor("").faults()).isEmpty();
     }
 }

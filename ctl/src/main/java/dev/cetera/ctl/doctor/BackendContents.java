@@ -1,0 +1,129 @@
+package dev.cetera.ctl.doctor;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.authpb.Role;
+import dev.cetera.api.authpb.User;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.leasepb.Lease;
+import dev.cetera.apply.StoredCluster;
+import dev.cetera.auth.AuthStore;
+import dev.cetera.cluster.Membership;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoString;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Revision;
+import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What the doctor needs from a stopped member's backend, as of its consistent index. Immutable.
+///
+/// @param compacted -1 if there was never a compaction
+/// @param rows the contents of the member buckets
+/// @param authRevision 0 if none is stored
+/// @param rolesWithEmptyPermissions the roles that have a permission for no key at all
+/// @param checkpointedLeases the number of leases that have a remaining TTL
+record BackendContents(
+        Path file,
+        long sizeBytes,
+        long consistentIndex,
+        long revision,
+        long compacted,
+        Membership rows,
+        @Nullable Version storageVersion,
+        boolean hasConfState,
+        List<AlarmMember> alarms,
+        long authRevision,
+        List<String> usersWithoutOptions,
+        List<String> rolesWithEmptyPermissions,
+        int checkpointedLeases) {
+
+    private interface RowReader<T> {
+        /// Returns null to skip the row.
+        @Nullable
+        T read(byte[] key, byte[] value) throws IOException;
+    }
+
+    /// Reads the file after checking all its pages.
+    static BackendContents read(Path path) throws IOException {
+        try (var file = Snapshot.of(Disk.real(), path)) {
+            var problems = file.check();
+            if (!problems.isEmpty()) {
+                throw file.corrupt(problems.getFirst());
+            }
+            var cluster = new StoredCluster(file);
+            long compacted = Math.max(
+                    file.compaction(MetaKey.SCHEDULED_COMPACTION), file.compaction(MetaKey.FINISHED_COMPACTION));
+            return new BackendContents(
+                    path,
+                    file.size(),
+                    file.consistentIndex(),
+                    Math.max(lastRevision(file), compacted),
+                    compacted,
+                    cluster.membership(),
+                    cluster.storageVersion(),
+                    file.get(Bucket.META, MetaKey.CONF_STATE.bytes()) != null,
+                    rows(file, Bucket.ALARM, (key, _) -> AlarmMember.parseFrom(key)),
+                    authRevision(file),
+                    rows(file, Bucket.AUTH_USERS, (key, value) -> hasOptions(value) ? null : text(key)),
+                    rows(file, Bucket.AUTH_ROLES, (key, value) -> hasEmptyPermission(value) ? text(key) : null),
+                    rows(
+                                    file,
+                                    Bucket.LEASE,
+                                    (key, value) -> Lease.parseFrom(value).getRemainingTTL() > 0 ? key : null)
+                            .size());
+        }
+    }
+
+    private static long lastRevision(Snapshot file) throws IOException {
+        var cursor = file.cursor(Bucket.KEY);
+        if (!cursor.last()) {
+            return 1;
+        }
+        if (!Revision.isKey(cursor.key())) {
+            throw file.corrupt("invalid revision in bucket key");
+        }
+        return Revision.mainOf(cursor.key());
+    }
+
+    private static long authRevision(Snapshot file) throws IOException {
+        var value =
+                file.has(Bucket.AUTH) ? file.get(Bucket.AUTH, "authRevision".getBytes(StandardCharsets.UTF_8)) : null;
+        return value == null || value.length != Long.BYTES
+                ? 0
+                : ByteBuffer.wrap(value).getLong();
+    }
+
+    private static boolean hasOptions(byte[] user) throws IOException {
+        return GoString.read(User.newBuilder(), ByteString.copyFrom(user)).hasOptions();
+    }
+
+    private static boolean hasEmptyPermission(byte[] role) throws IOException {
+        return Role.parseFrom(role).getKeyPermissionList().stream().anyMatch(AuthStore::isWithoutKeys);
+    }
+
+    private static String text(byte[] name) {
+        return new String(name, StandardCharsets.UTF_8);
+    }
+
+    private static <T> List<T> rows(Snapshot file, Bucket bucket, RowReader<T> reader) throws IOException {
+        var all = new ArrayList<T>();
+        if (file.has(bucket)) {
+            var cursor = file.cursor(bucket);
+            for (boolean more = cursor.first(); more; more = cursor.next()) {
+                var row = reader.read(cursor.key(), cursor.value());
+                if (row != null) {
+                    all.add(row);
+                }
+            }
+        }
+        return all;
+    }
+}

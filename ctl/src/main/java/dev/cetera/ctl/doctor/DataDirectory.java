@@ -1,0 +1,97 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.LockKind;
+import dev.cetera.disk.OpenMode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.NonWritableChannelException;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+
+/// The location of a member's files. Immutable.
+///
+/// @param path the value of the member's `--data-dir`
+/// @param wal its WAL directory
+public record DataDirectory(Path path, Path wal) {
+    /// For a member without `--wal-dir`.
+    public static DataDirectory of(Path path) {
+        return new DataDirectory(path, path.resolve("member/wal"));
+    }
+
+    Path snap() {
+        return path.resolve("member/snap");
+    }
+
+    Path backend() {
+        return snap().resolve("db");
+    }
+
+    /// Takes the backend's lock, for which a starting member waits. Files are opened only for reading.
+    ///
+    /// @throws CommandException if this is not a data directory, or it is in use
+    Closeable lock() throws CommandException, IOException {
+        requireDirectory(snap(), "");
+        requireDirectory(wal, "; use --wal-dir if the WAL is elsewhere");
+        if (!Files.exists(backend())) {
+            requireUnlockedWal();
+            return () -> {};
+        }
+        var file = Disk.real().open(backend(), OpenMode.READ);
+        try {
+            try {
+                if (!file.tryLock(LockKind.FLOCK)) {
+                    throw inUse();
+                }
+            } catch (NonWritableChannelException _) {
+                // This platform locks only writable files, so the test of the WAL must do.
+            }
+            requireUnlockedWal();
+            return file;
+        } catch (CommandException | IOException | RuntimeException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    private void requireDirectory(Path directory, String hint) throws CommandException, IOException {
+        try {
+            // Unlike a test for existence, this reports a missing permission as such.
+            var _ = Files.readAttributes(directory.resolve("."), BasicFileAttributes.class);
+        } catch (AccessDeniedException e) {
+            throw e;
+        } catch (FileSystemException _) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, path + " is not a data directory: " + directory + " is missing" + hint);
+        }
+    }
+
+    /// A running member always locks its last segment, even while it replaces its backend.
+    private void requireUnlockedWal() throws CommandException, IOException {
+        var segments = Disk.real().list(wal).stream()
+                .filter(name -> name.endsWith(".wal"))
+                .toList();
+        if (segments.isEmpty()) {
+            return;
+        }
+        try (var channel = FileChannel.open(wal.resolve(segments.getLast()))) {
+            if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+                throw inUse();
+            }
+        } catch (OverlappingFileLockException _) {
+            throw inUse();
+        }
+    }
+
+    private CommandException inUse() {
+        return new CommandException(
+                ExitCode.ERROR, path + " is in use; stop its member, or omit --data-dir to examine the live cluster");
+    }
+}

@@ -1,0 +1,151 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.ctl.doctor.HashCheck.Hashed;
+import dev.cetera.ctl.snapshot.KeyHistory;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.mvcc.Outcome;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// Runs the checks of data directories: each one's own, the comparisons between them, and those of the replicated
+/// state, for which the most advanced directory stands. Stateless.
+final class DirectoryChecks {
+    private DirectoryChecks() {}
+
+    static void run(List<DataDirectory> directories, Findings findings) throws IOException {
+        var members = new ArrayList<StoppedMember>();
+        for (var directory : directories) {
+            try {
+                members.add(StoppedMember.read(directory, findings.target()));
+            } catch (IOException e) {
+                damaged(directory, e, findings);
+            }
+        }
+        for (var member : members) {
+            new MembershipChecks(member, findings).run();
+            TargetChecks.ofFiles(member, findings);
+            var backend = member.backend();
+            StorageChecks.quota(member.name(), backend.sizeBytes(), 0, backend.revision(), findings);
+        }
+        var clusters = ConsistencyChecks.differences(
+                members,
+                member -> member.directory().path().toString(),
+                member -> Long.toHexString(member.clusterId()));
+        if (!clusters.isEmpty()) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.CLUSTER_ID_MISMATCH,
+                    Findings.CLUSTER,
+                    "the directories belong to different clusters and were not compared: " + clusters,
+                    "# Give only the directories of one cluster.");
+        } else if (!members.isEmpty()) {
+            compareHashes(members, findings);
+            compareRevisions(members, findings);
+            replicatedState(Collections.max(members, Recovery.PROGRESS), findings);
+            if (directories.size() > 1 || findings.target() == null) {
+                Recovery.report(members, findings);
+            }
+        }
+    }
+
+    /// @throws IOException the failure itself, if it says nothing about the files' contents
+    private static void damaged(DataDirectory directory, IOException failure, Findings findings) throws IOException {
+        if (failure instanceof FileSystemException && !(failure instanceof NoSuchFileException)) {
+            throw failure;
+        }
+        findings.add(
+                Severity.UNSAFE,
+                Check.DIRECTORY_DAMAGED,
+                Findings.CLUSTER,
+                directory.path() + " cannot be used: " + IoErrors.of(failure),
+                "ceteractl member remove ID  # then add the member again; without a quorum, use another directory or a backup");
+    }
+
+    private static void compareHashes(List<StoppedMember> members, Findings findings) throws IOException {
+        if (members.size() < 2) {
+            return;
+        }
+        // A member whose history ends before another's begins has nothing to compare.
+        long compacted = members.stream()
+                .mapToLong(member -> member.backend().compacted())
+                .max()
+                .orElseThrow();
+        long revision = members.stream()
+                .mapToLong(member -> member.backend().revision())
+                .filter(latest -> latest >= compacted)
+                .min()
+                .orElseThrow();
+        var hashes = new ArrayList<Hashed>();
+        for (var member : members) {
+            try {
+                if (KeyHistory.hash(Disk.real(), member.backend().file(), revision)
+                        instanceof Outcome.Done<KvHash>(var hash)) {
+                    hashes.add(new Hashed(member.id(), member.name(), hash));
+                } else {
+                    findings.notChecked(member.name(), "its hash: the others have compacted all its revisions", "");
+                }
+            } catch (CorruptionException e) {
+                findings.add(
+                        Severity.UNSAFE,
+                        Check.DIRECTORY_DAMAGED,
+                        member.name(),
+                        IoErrors.of(e),
+                        Remedies.replace(member.id()));
+            }
+        }
+        HashCheck.compare(hashes, findings);
+    }
+
+    private static void compareRevisions(List<StoppedMember> members, Findings findings) {
+        var byIndex = members.stream()
+                .collect(Collectors.groupingBy(member -> member.backend().consistentIndex()));
+        byIndex.forEach((index, group) -> {
+            var revisions = ConsistencyChecks.differences(
+                    group,
+                    StoppedMember::name,
+                    member -> Long.toString(member.backend().revision()));
+            if (!revisions.isEmpty()) {
+                ConsistencyChecks.revisionMismatch(index, revisions, findings);
+            }
+            // Old releases change the auth revision without the index, so the log must end there too.
+            var settled = group.stream()
+                    .filter(member -> member.log().lastIndex() == index)
+                    .toList();
+            var authRevisions = ConsistencyChecks.differences(
+                    settled,
+                    StoppedMember::name,
+                    member -> Long.toString(Math.max(1, member.backend().authRevision())));
+            if (!authRevisions.isEmpty()) {
+                ConsistencyChecks.authRevisionMismatch(authRevisions, findings);
+            }
+        });
+    }
+
+    private static void replicatedState(StoppedMember member, Findings findings) {
+        var backend = member.backend();
+        for (var alarm : backend.alarms()) {
+            var name = alarm.getMemberID() == 0 ? Findings.CLUSTER : member.nameOf(alarm.getMemberID());
+            AlarmChecks.report(alarm, name, backend.revision(), findings);
+        }
+        for (var listed : member.configuration().v2Store().members()) {
+            if (!listed.started() && listed.id() != member.id()) {
+                MemberDiscovery.notStarted(listed.id(), listed.peerUrls(), findings);
+            }
+        }
+        StorageChecks.compaction(Findings.CLUSTER, backend.revision(), backend.compacted(), 0, findings);
+        ReleaseChecks.learners(member.configuration().raft().learners(), findings);
+        if (member.downgrade() != null) {
+            ReleaseChecks.downgradeEnabled(member.downgrade(), findings);
+        }
+        V2Check.report(member.hasV2Keys(), member.hasV2Auth(), findings);
+        TargetChecks.ofRecords(backend, findings);
+    }
+}

@@ -1,0 +1,174 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.cluster.Members;
+import dev.cetera.cluster.MembershipChange;
+import dev.cetera.ctl.doctor.StoppedMember.Configuration;
+import dev.cetera.ctl.doctor.StoppedMember.Log;
+import dev.cetera.ctl.migrate.MemberLog;
+import dev.cetera.ctl.migrate.V2Content;
+import dev.cetera.entry.EntryPayload;
+import dev.cetera.raft.ConfChange;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raft.Entry;
+import dev.cetera.raft.SnapshotMeta;
+import dev.cetera.raftpb.MalformedException;
+import dev.cetera.raftpb.RaftCodec;
+import dev.cetera.v2.V2FormatException;
+import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
+import dev.cetera.version.VersionPolicy;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Replays a stopped member's committed entries in memory, as far as they concern the v2 store and the membership, and
+/// notes the entries that some releases cannot read. Used once, by one thread.
+final class LogReplay {
+    private final BackendContents backend;
+    private final @Nullable Version target;
+    private final V2Store store = new V2Store();
+    private final Members members = new Members(store, Long.MAX_VALUE);
+    private final List<Configuration> configurations = new ArrayList<>();
+    private ConfState raft = ConfState.NONE;
+    private @Nullable Version downgrade;
+    private int v2Entries;
+    private int customV2Entries;
+    private int newerEntries;
+
+    LogReplay(BackendContents backend, @Nullable Version target) {
+        this.backend = backend;
+        this.target = target;
+        this.downgrade = backend.rows().downgradeTarget();
+    }
+
+    StoppedMember run(DataDirectory directory, MemberLog log)
+            throws IOException, V2FormatException, MalformedException {
+        var start = SnapshotMeta.NONE;
+        if (log.snapshot() != null) {
+            start = log.snapshot().meta();
+            store.recover(log.snapshot().data());
+            members.load();
+        }
+        raft = start.conf();
+        record(start.index());
+        var wal = log.replay();
+        long id = wal.metadata().nodeId();
+        // The commit index is written late. What the backend has applied is committed, and so is the only voter's log.
+        long known = Math.max(wal.hardState().commit(), backend.consistentIndex());
+        long committed = start.index();
+        for (var entry : wal.entries()) {
+            boolean apply = entry.index() == committed + 1
+                    && (entry.index() <= known || raft.voters().equals(List.of(id)));
+            read(entry, apply);
+            if (apply) {
+                committed = entry.index();
+                record(committed);
+            }
+        }
+        var last = wal.entries().isEmpty() ? null : wal.entries().getLast();
+        var summary = new Log(
+                committed,
+                last == null ? start.term() : last.term(),
+                last == null ? start.index() : last.index(),
+                v2Entries,
+                customV2Entries,
+                newerEntries);
+        return new StoppedMember(
+                directory,
+                id,
+                wal.metadata().clusterId(),
+                backend,
+                summary,
+                List.copyOf(configurations),
+                downgrade,
+                store.hasChildren(V2Store.KEYS),
+                store.hasChildren(V2Store.AUTH + "/users") || store.hasChildren(V2Store.AUTH + "/roles"));
+    }
+
+    /// Keeps the configuration at the consistent index and every later one.
+    private void record(long index) {
+        if (index <= backend.consistentIndex()) {
+            configurations.clear();
+        }
+        var now = new Configuration(raft, members.now());
+        if (configurations.isEmpty() || !configurations.getLast().equals(now)) {
+            configurations.add(now);
+        }
+    }
+
+    private void read(Entry entry, boolean apply) throws IOException, V2FormatException, MalformedException {
+        switch (entry.type()) {
+            case CONF_CHANGE -> {
+                var change = RaftCodec.decodeConfChange(entry.data());
+                if (change.type() == ConfChange.Type.ADD_LEARNER) {
+                    countIfTargetLacksLearners();
+                }
+                if (apply
+                        && !exceededLearnerLimit(change, entry.index())
+                        && !(members.apply(change) instanceof MembershipChange.Refused)) {
+                    raft = raft.with(change);
+                }
+            }
+            case CONF_CHANGE_V2 -> {
+                var change = RaftCodec.decodeConfChangeV2(entry.data());
+                countIfTargetLacksLearners();
+                if (apply && members.apply(change) != null) {
+                    raft = raft.with(change);
+                }
+            }
+            case NORMAL -> {
+                var payload = EntryPayload.decode(entry.data());
+                count(payload);
+                if (apply) {
+                    apply(payload, entry.index());
+                }
+            }
+        }
+    }
+
+    /// The member's `--max-learners` is not stored, but its backend shows whether an addition was refused.
+    private boolean exceededLearnerLimit(ConfChange change, long index) {
+        return change.type() == ConfChange.Type.ADD_LEARNER
+                && !raft.learners().isEmpty()
+                && index <= backend.consistentIndex()
+                && backend.rows().member(change.nodeId()) == null
+                && !backend.rows().isRemoved(change.nodeId());
+    }
+
+    private void apply(EntryPayload payload, long index) throws V2FormatException {
+        if (payload instanceof EntryPayload.V2(var request) && members.apply(request) == null) {
+            var _ = store.apply(request, 0);
+        } else if (payload instanceof EntryPayload.V3(var request) && Members.concerns(request)) {
+            var _ = members.apply(request);
+            if (request.hasDowngradeInfoSet() && index > backend.consistentIndex()) {
+                downgrade = members.now().downgradeTarget();
+            }
+        }
+    }
+
+    private void countIfTargetLacksLearners() {
+        if (target != null && !Feature.LEARNERS.in(target)) {
+            newerEntries++;
+        }
+    }
+
+    private void count(EntryPayload payload) {
+        v2Entries += payload instanceof EntryPayload.V2 ? 1 : 0;
+        customV2Entries += V2Content.isCustomRequest(payload) ? 1 : 0;
+        if (target != null && isTooNew(payload, target)) {
+            newerEntries++;
+        }
+    }
+
+    private static boolean isTooNew(EntryPayload payload, Version target) {
+        var version = Members.versionSetBy(payload);
+        if (version != null && VersionPolicy.isTooNew(version, target)) {
+            return true;
+        }
+        return payload instanceof EntryPayload.V3(var request)
+                && ((Members.concerns(request) && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(target))
+                        || (request.hasLeaseCheckpoint() && !Feature.LEASE_CHECKPOINTS.in(target)));
+    }
+}

@@ -1,0 +1,110 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.cluster.Member;
+import dev.cetera.ctl.doctor.StoppedMember.Configuration;
+import dev.cetera.version.Feature;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// Compares a stopped member's three records of the membership: raft's configuration, the v2 store and the backend's
+/// rows. Raft's is the reference. The rows are unused up to 3.5, name the peers in 3.6, and name the voters in 3.7.
+/// Confined to one thread.
+record MembershipChecks(StoppedMember stopped, Findings findings) {
+    void run() {
+        var rows = stopped.backend().rows();
+        var current = stopped.configuration();
+        if (current.v2Store().isRemoved(stopped.id())) {
+            findings.add(
+                    Severity.UNSAFE,
+                    Check.MEMBER_REMOVED,
+                    stopped.name(),
+                    "was removed from its cluster, so " + stopped.directory().path() + " cannot be started again",
+                    "# To use the host again, add a new member with an empty data directory.");
+            return;
+        }
+        rows.members().forEach(this::checkRow);
+        Stream.concat(current.raft().voters().stream(), current.raft().learners().stream())
+                .forEach(this::checkMember);
+    }
+
+    private void checkRow(Member row) {
+        long id = row.id();
+        if (never(each -> each.contains(id))) {
+            report(
+                    Check.ZOMBIE_MEMBER,
+                    "its backend lists " + describe(row)
+                            + ", which is not in the raft configuration; 3.6 treats it as a peer and 3.7 as a voter",
+                    inUse() ? Remedies.remove(id) : repair());
+            return;
+        }
+        if (never(each -> each.contains(id) && each.raft().learners().contains(id) == row.learner())) {
+            report(Check.LEARNER_MISMATCH, learnerMismatch("backend", row), repair());
+        }
+        if (isStale(row, member -> Set.copyOf(member.peerUrls()))) {
+            report(Check.STALE_MEMBER_ROW, "its backend has old peer URLs for " + describe(row), repair());
+        } else if (isStale(row, Member::name) || isStale(row, member -> Set.copyOf(member.clientUrls()))) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.STALE_MEMBER_ROW,
+                    stopped.name(),
+                    "its backend has an old name or old client URLs for " + describe(row),
+                    repair());
+        }
+    }
+
+    private void checkMember(long id) {
+        var rows = stopped.backend().rows();
+        var name = "member " + stopped.nameOf(id);
+        if (rows.isRemoved(id)) {
+            report(Check.STALE_MEMBER_ROW, "its backend marks " + name + " as removed", repair());
+        } else if (rows.member(id) == null && never(each -> !each.contains(id))) {
+            report(Check.STALE_MEMBER_ROW, "its backend has no row for " + name, repair());
+        }
+        var listed = stopped.configuration().v2Store().member(id);
+        if (listed != null
+                && listed.learner() != stopped.configuration().raft().learners().contains(id)) {
+            report(Check.LEARNER_MISMATCH, learnerMismatch("v2 store", listed), Remedies.replace(id));
+        }
+    }
+
+    private static String learnerMismatch(String record, Member member) {
+        return "its " + record + " lists " + describe(member)
+                + (member.learner() ? " as a learner, but it is a voter" : " as a voter, but it is a learner");
+    }
+
+    private boolean isStale(Member row, Function<Member, Object> field) {
+        var values = stopped.configurations().stream()
+                .map(each -> each.v2Store().member(row.id()))
+                .filter(Objects::nonNull)
+                .map(field)
+                .toList();
+        return !values.isEmpty() && !values.contains(field.apply(row));
+    }
+
+    private boolean never(Predicate<Configuration> condition) {
+        return stopped.configurations().stream().noneMatch(condition);
+    }
+
+    private static String describe(Member member) {
+        return "member " + Long.toHexString(member.id()) + " ("
+                + (member.name() + " " + String.join(",", member.peerUrls())).strip() + ")";
+    }
+
+    private boolean inUse() {
+        return Feature.BACKEND_MEMBERSHIP.in(stopped.clusterVersion());
+    }
+
+    private String repair() {
+        return inUse()
+                ? Remedies.replace(stopped.id())
+                : "# Start Cetera on the directory. It rewrites the rows at cluster version 3.4 and later.";
+    }
+
+    private void report(Check check, String message, String remedy) {
+        boolean unsafe = inUse() || findings.targetHas(Feature.BACKEND_MEMBERSHIP);
+        findings.add(unsafe ? Severity.UNSAFE : Severity.WARNING, check, stopped.name(), message, remedy);
+    }
+}

@@ -1,0 +1,136 @@
+package dev.cetera.ctl.doctor;
+
+import static dev.cetera.ctl.doctor.Remedies.quote;
+
+import dev.cetera.cluster.Member;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// Chooses the directory from which a cluster without a quorum should be rebuilt, and writes the steps. Stateless.
+final class Recovery {
+    /// `--force-new-cluster` keeps only the entries that a member knows to be committed, so those count first.
+    static final Comparator<StoppedMember> PROGRESS = Comparator.comparing(
+            StoppedMember::log,
+            Comparator.comparingLong(StoppedMember.Log::committed)
+                    .thenComparingLong(StoppedMember.Log::lastTerm)
+                    .thenComparingLong(StoppedMember.Log::lastIndex));
+
+    /// Stands for the flags that a directory does not record, such as listen URLs and TLS files.
+    private static final String OTHER_FLAGS = "OTHER_FLAGS";
+
+    private Recovery() {}
+
+    /// Call this after all other checks, because it passes over the members that they found faulty.
+    static void report(List<StoppedMember> members, Findings findings) {
+        var sound = members.stream()
+                .filter(member -> member.configuration().contains(member.id()))
+                .filter(member -> !findings.isUnsafe(
+                        member.name(), Check.HASH_MISMATCH, Check.ALARM_CORRUPT, Check.DIRECTORY_DAMAGED))
+                .toList();
+        var best = sound.stream()
+                .max(PROGRESS.thenComparing(member -> !isLearner(member)))
+                .orElse(null);
+        if (best == null || best.configuration().v2Store().members().size() < 2) {
+            return;
+        }
+        var voters = best.configuration().raft().voters();
+        long present = sound.stream()
+                .map(StoppedMember::id)
+                .distinct()
+                .filter(voters::contains)
+                .count();
+        var message = new StringBuilder(best.directory().path().toString())
+                .append(members.size() == 1 ? " is committed" : " is the most advanced usable directory, committed")
+                .append(" up to index " + best.log().committed());
+        for (var other : members) {
+            if (!other.directory().equals(best.directory())) {
+                message.append("; " + other.name() + " up to " + other.log().committed());
+            }
+        }
+        var steps = new ArrayList<String>();
+        if (2 * present > voters.size()) {
+            steps.add("# These directories hold " + present + " of " + voters.size()
+                    + " voters. Starting their members restores the quorum and loses nothing.");
+            steps.add("# Continue only if that is impossible.");
+        } else {
+            steps.add("# Continue only if a majority of the " + voters.size() + " voters is lost for good.");
+        }
+        long discarded = sound.stream()
+                        .mapToLong(member -> member.log().lastIndex())
+                        .max()
+                        .orElseThrow()
+                - best.log().committed();
+        steps.add("# Writes after index " + best.log().committed() + " are lost, even acknowledged ones"
+                + (discarded > 0 ? "; these directories hold up to " + discarded + " such entries." : "."));
+        if (findings.isUnsafe(Findings.CLUSTER, Check.HASH_MISMATCH, Check.REVISION_MISMATCH)) {
+            steps.add("# The directories differ in their keys, and it is not known which one is correct.");
+        }
+        steps.addAll(steps(best, members));
+        findings.add(Severity.INFO, Check.RECOVERY, best.name(), message.toString(), String.join("\n", steps));
+    }
+
+    private static boolean isLearner(StoppedMember member) {
+        return member.configuration().raft().learners().contains(member.id());
+    }
+
+    private static List<String> steps(StoppedMember best, List<StoppedMember> given) {
+        var membership = best.configuration().v2Store();
+        var self = membership.member(best.id());
+        var steps = new ArrayList<String>();
+        steps.add("# 1. Stop all members, and copy the directory.");
+        for (var path : paths(best.directory())) {
+            steps.add("cp -a " + quote(path) + " " + quote(path + ".backup"));
+        }
+        steps.add("# 2. Start this member alone. " + OTHER_FLAGS + " are a member's usual ones, for URLs and TLS. "
+                + (isLearner(best) ? "It is a learner, so use Cetera." : "etcd works as well."));
+        steps.add(start(best.name(), flags(best.directory())) + " --force-new-cluster");
+        steps.add("# 3. Remove --force-new-cluster from its configuration.");
+        steps.add(
+                "# 4. Add and start the others one at a time. Repeat `member add` while it reports an unhealthy cluster.");
+        var endpoints =
+                self == null || self.clientUrls().isEmpty() ? "URL" : quote(String.join(",", self.clientUrls()));
+        var cluster = new ArrayList<>(self == null ? List.<String>of() : initialCluster(self));
+        for (var member : membership.members()) {
+            if (member.id() == best.id()
+                    || !member.started()
+                    || !best.configuration().contains(member.id())) {
+                continue;
+            }
+            cluster.addAll(initialCluster(member));
+            var directory = given.stream()
+                    .filter(each -> each.id() == member.id())
+                    .map(StoppedMember::directory)
+                    .findFirst();
+            for (var path : directory.map(Recovery::paths).orElse(List.of())) {
+                steps.add("mv " + quote(path) + " " + quote(path + ".old"));
+            }
+            steps.add("ceteractl --endpoints " + endpoints + " member add " + quote(member.name()) + " --peer-urls "
+                    + quote(String.join(",", member.peerUrls())) + (member.learner() ? " --learner" : ""));
+            steps.add(start(member.name(), directory.map(Recovery::flags).orElse("--data-dir EMPTY_DIR"))
+                    + " --initial-cluster-state existing --initial-cluster " + quote(String.join(",", cluster)));
+        }
+        return steps;
+    }
+
+    private static String start(String name, String directoryFlags) {
+        return "cetera " + OTHER_FLAGS + " --name " + quote(name) + " " + directoryFlags;
+    }
+
+    private static List<String> paths(DataDirectory directory) {
+        return directory.wal().startsWith(directory.path())
+                ? List.of(directory.path().toString())
+                : List.of(directory.path().toString(), directory.wal().toString());
+    }
+
+    private static String flags(DataDirectory directory) {
+        return "--data-dir " + quote(directory.path().toString())
+                + (directory.equals(DataDirectory.of(directory.path()))
+                        ? ""
+                        : " --wal-dir " + quote(directory.wal().toString()));
+    }
+
+    private static List<String> initialCluster(Member member) {
+        return member.peerUrls().stream().map(url -> member.name() + "=" + url).toList();
+    }
+}

@@ -1,0 +1,100 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.cluster.Membership;
+import dev.cetera.ctl.migrate.MemberLog;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.raft.ConfState;
+import dev.cetera.raftpb.MalformedException;
+import dev.cetera.snap.Snapshots;
+import dev.cetera.v2.V2FormatException;
+import dev.cetera.version.Version;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What a stopped member's files contain. Immutable.
+///
+/// @param configurations the one at the backend's consistent index and each later committed one. The backend's member
+///     rows may be as of any of them, because releases before 3.5 write rows without storing the index.
+/// @param downgrade the target of an enabled downgrade; null if there is none
+record StoppedMember(
+        DataDirectory directory,
+        long id,
+        long clusterId,
+        BackendContents backend,
+        Log log,
+        List<Configuration> configurations,
+        @Nullable Version downgrade,
+        boolean hasV2Keys,
+        boolean hasV2Auth) {
+
+    /// The membership at one index, as raft and the v2 store have it.
+    record Configuration(ConfState raft, Membership v2Store) {
+        boolean contains(long id) {
+            return raft.voters().contains(id) || raft.learners().contains(id);
+        }
+    }
+
+    /// The WAL. The counts cover all entries after the snapshot, committed or not.
+    ///
+    /// @param committed the last index that is known to be committed
+    /// @param customV2Entries the v2 entries that do not publish a member's attributes or the cluster version
+    /// @param newerEntries the entries that only releases after the target can apply
+    record Log(long committed, long lastTerm, long lastIndex, int v2Entries, int customV2Entries, int newerEntries) {}
+
+    /// @throws CorruptionException if the files are damaged
+    static StoppedMember read(DataDirectory directory, @Nullable Version target) throws IOException {
+        var log = MemberLog.read(Disk.real(), directory.snap(), directory.wal());
+        long snapshotIndex = log.snapshot() == null ? 0 : log.snapshot().meta().index();
+        try {
+            return new LogReplay(backend(directory, snapshotIndex), target).run(directory, log);
+        } catch (V2FormatException | MalformedException e) {
+            throw new CorruptionException(directory.path(), -1, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// A member that stopped while it installed a snapshot starts from the received file.
+    private static BackendContents backend(DataDirectory directory, long snapshotIndex) throws IOException {
+        var own = Files.exists(directory.backend()) ? BackendContents.read(directory.backend()) : null;
+        if (own != null && own.consistentIndex() >= snapshotIndex) {
+            return own;
+        }
+        var received = new Snapshots(Disk.real(), directory.snap(), (_, _) -> {}).database(snapshotIndex);
+        if (Files.exists(received)) {
+            return BackendContents.read(received);
+        }
+        // Go etcd accepts a backend without an index, which has never had v3 data.
+        if (own != null && own.consistentIndex() == 0) {
+            return own;
+        }
+        throw new CorruptionException(
+                directory.backend(),
+                -1,
+                own == null
+                        ? "the file is missing"
+                        : "it ends at index " + own.consistentIndex() + ", before the snapshot at " + snapshotIndex);
+    }
+
+    Configuration configuration() {
+        return configurations.getLast();
+    }
+
+    /// Returns null if no cluster version was ever decided.
+    @Nullable
+    Version clusterVersion() {
+        var replayed = configuration().v2Store().version();
+        return replayed != null ? replayed : backend.rows().version();
+    }
+
+    String name() {
+        return nameOf(id);
+    }
+
+    /// Returns the hexadecimal ID of a member whose name is unknown.
+    String nameOf(long memberId) {
+        var member = configuration().v2Store().member(memberId);
+        return member == null || member.name().isEmpty() ? Long.toHexString(memberId) : member.name();
+    }
+}

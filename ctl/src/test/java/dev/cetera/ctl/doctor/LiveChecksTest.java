@@ -1,0 +1,174 @@
+package dev.cetera.ctl.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.StatusResponse;
+import dev.cetera.ctl.doctor.HashCheck.Hashed;
+import dev.cetera.ctl.doctor.MemberState.Sample;
+import dev.cetera.mvcc.KvHash;
+import dev.cetera.version.Releases;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/// Tests the judgements that are impractical to provoke in real clusters, and their thresholds.
+final class LiveChecksTest {
+    private static StatusResponse.Builder status(long index, long revision) {
+        var status = StatusResponse.newBuilder()
+                .setVersion("3.6.14")
+                .setLeader(1)
+                .setRaftIndex(index)
+                .setRaftAppliedIndex(index);
+        status.getHeaderBuilder().setRevision(revision);
+        return status;
+    }
+
+    private static MemberState member(String name, StatusResponse.Builder status, String metrics, Member... members) {
+        return new MemberState(
+                name.charAt(0), name, name + ":2379", status.build(), Metrics.parse(metrics), List.of(members));
+    }
+
+    private static Sample idle(MemberState member) {
+        return new Sample(member, member);
+    }
+
+    private static Sample moving(String name, long from, long to) {
+        return new Sample(member(name, status(from, from), ""), member(name, status(to, to), ""));
+    }
+
+    private static List<String> found(Consumer<Findings> check) {
+        return found("", check);
+    }
+
+    private static List<String> found(String target, Consumer<Findings> check) {
+        var findings = new Findings(Releases.named(target));
+        check.accept(findings);
+        return findings.sorted().stream()
+                .map(each -> (each.severity() + " " + each.check() + " " + each.member()).strip())
+                .toList();
+    }
+
+    @Test
+    void lagIsMeasuredFromTheFirstSampleSoThatAHighWriteRateIsNone() {
+        var samples = List.of(moving("a", 5000, 90_000), moving("b", 100, 4000), moving("c", 100, 3999));
+        assertThat(found(all -> AvailabilityChecks.run(3, samples, all))).containsExactly("WARNING member-lagging c");
+    }
+
+    @Test
+    void anIsolatedMemberPreventsAChangeOfRelease() {
+        var samples = List.of(moving("a", 5, 5), idle(member("b", status(5, 5).setLeader(0), "")));
+        assertThat(found(all -> AvailabilityChecks.run(3, samples, all))).containsExactly("WARNING member-isolated b");
+        assertThat(found("3.7", all -> AvailabilityChecks.run(3, samples, all)))
+                .containsExactly("UNSAFE member-isolated b");
+    }
+
+    @Test
+    void metricsReplaceAForbiddenStatus() {
+        var metrics = Metrics.parse("""
+                # TYPE etcd_server_has_leader gauge
+                etcd_server_has_leader 1
+                etcd_server_id{server_id="ffffffffffffffff"} 1
+                etcd_server_proposals_applied_total 1.2e+06
+                etcd_server_version{server_version="3.4.45"} 1
+                etcd_mvcc_db_total_size_in_bytes 9e+08
+                etcd_server_quota_backend_bytes 1e+09
+                etcd_other NaN
+                """);
+        var member = new MemberState(metrics.memberId(), "a", "a:2379", null, metrics, List.of());
+        assertThat(member.id()).isEqualTo(-1);
+        assertThat(member.release()).hasToString("3.4.45");
+        var samples = List.of(idle(member), moving("b", 1_300_000, 1_300_000));
+        assertThat(found(all -> AvailabilityChecks.run(2, samples, all))).containsExactly("WARNING member-lagging a");
+        assertThat(found(all -> StorageChecks.run(member, null, all))).containsExactly("WARNING quota a");
+    }
+
+    @Test
+    void revisionsDifferOnlyIfBothSamplesShowIt() {
+        var lost = member("b", status(10, 8), "");
+        assertThat(found(all -> ConsistencyChecks.run(List.of(moving("a", 10, 10), idle(lost)), all)))
+                .containsExactly("UNSAFE revision-mismatch");
+        var applying = new Sample(member("b", status(10, 10), ""), member("b", status(10, 11), ""));
+        assertThat(found(all -> ConsistencyChecks.run(List.of(moving("a", 10, 10), applying, moving("c", 8, 8)), all)))
+                .isEmpty();
+    }
+
+    @Test
+    void authRevisionsAndMemberListsAreComparedAmongCurrentMembers() {
+        var voter = Member.newBuilder().setID(1).build();
+        var learner = voter.toBuilder().setIsLearner(true).build();
+        var first = idle(member("a", status(10, 10), "etcd_debugging_auth_revision 5", voter));
+        var differing = idle(member("b", status(10, 10), "etcd_debugging_auth_revision 7", learner));
+        var behind = idle(member("c", status(9, 9), "etcd_debugging_auth_revision 4", learner));
+        assertThat(found(all -> ConsistencyChecks.run(List.of(first, behind, moving("d", 10, 10)), all)))
+                .isEmpty();
+        assertThat(found(all -> ConsistencyChecks.run(List.of(first, differing), all)))
+                .containsExactly("WARNING auth-revision-mismatch", "WARNING member-list-mismatch");
+    }
+
+    @Test
+    void onlyHashesOfTheSameRangeAreCompared() {
+        var first = new Hashed(1, "a", new KvHash(111, 20, 10));
+        var differing = new Hashed(2, "b", new KvHash(222, 20, 10));
+        var compactedLater = new Hashed(3, "c", new KvHash(333, 20, 15));
+        assertThat(found(all -> HashCheck.compare(List.of(first, compactedLater), all)))
+                .containsExactly("INFO not-checked");
+        assertThat(found(all -> HashCheck.compare(List.of(first, differing), all)))
+                .containsExactly("UNSAFE hash-mismatch");
+    }
+
+    private static List<String> storage(StatusResponse.Builder status, long compacted, String metrics) {
+        return found(all -> StorageChecks.run(member("a", status, metrics), new KvHash(0, 0, compacted), all));
+    }
+
+    @Test
+    void space() {
+        assertThat(storage(status(1, 1).setDbSize(799).setDbSizeQuota(1000), -1, ""))
+                .isEmpty();
+        assertThat(storage(status(1, 1).setDbSize(800).setDbSizeQuota(1000), -1, ""))
+                .containsExactly("WARNING quota a");
+        assertThat(storage(status(1, 1).setDbSize(2_000_000_000), -1, "")).containsExactly("WARNING quota a");
+        assertThat(storage(status(1, 1).setDbSize(2_000_000_000).setDbSizeQuota(-1), -1, ""))
+                .isEmpty();
+        assertThat(storage(status(1, 1).setDbSize(5_000_000_000L), -1, "")).isEmpty();
+        assertThat(storage(status(1, 1).setDbSize(300_000_000).setDbSizeInUse(100_000_000), -1, ""))
+                .containsExactly("INFO fragmentation a");
+        assertThat(storage(status(1, 1).setDbSize(300_000).setDbSizeInUse(100), -1, ""))
+                .isEmpty();
+    }
+
+    @Test
+    void compaction() {
+        assertThat(storage(status(1, 100_000), -1, "")).isEmpty();
+        assertThat(storage(status(1, 100_001), -1, "")).containsExactly("WARNING no-compaction a");
+        assertThat(storage(status(1, 500_000).setDbSize(49).setDbSizeQuota(100), 7, ""))
+                .isEmpty();
+        assertThat(storage(status(1, 500_000).setDbSize(50).setDbSizeQuota(100), 7, ""))
+                .containsExactly("WARNING no-compaction a");
+    }
+
+    @Test
+    void diskLatency() {
+        var fsyncs =
+                "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.128\"} %d\netcd_disk_wal_fsync_duration_seconds_count %d";
+        assertThat(storage(status(1, 1), -1, fsyncs.formatted(990, 1000))).isEmpty();
+        assertThat(storage(status(1, 1), -1, fsyncs.formatted(989, 1000))).containsExactly("WARNING slow-disk a");
+        assertThat(storage(status(1, 1), -1, fsyncs.formatted(50, 99))).isEmpty();
+        var commits = fsyncs.replace("wal_fsync", "backend_commit").replace("128", "256");
+        assertThat(storage(status(1, 1), -1, commits.formatted(900, 1000))).containsExactly("WARNING slow-disk a");
+    }
+
+    @Test
+    void patchReleases() {
+        var old = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 3");
+        var last = member("b", status(1, 1).setVersion("3.5.33"), "");
+        assertThat(found("3.6", all -> ReleaseChecks.patches(old, all)))
+                .containsExactly("WARNING patch-bugs a", "WARNING upgrade-path a");
+        assertThat(found("3.6", all -> ReleaseChecks.patches(last, all))).isEmpty();
+        assertThat(found(all -> ReleaseChecks.patchMix(List.of(old, last), all)))
+                .containsExactly("WARNING patch-mix");
+        var withoutUsers = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 1");
+        assertThat(found(all -> ReleaseChecks.patchMix(List.of(withoutUsers, last), all)))
+                .isEmpty();
+    }
+}
