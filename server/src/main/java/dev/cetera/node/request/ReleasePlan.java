@@ -26,9 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 final class ReleasePlan {
     sealed interface Step {
-        /// Sets the cluster version.
-        ///
-        /// @param conditional whether all members check a precondition at apply time, which fixed members cannot
+        /// Sets the cluster version. Fixed members cannot evaluate a conditional entry.
         record SetVersion(Version version, boolean conditional) implements Step {}
 
         /// Enables etcd's downgrade protocol, or with null cancels it.
