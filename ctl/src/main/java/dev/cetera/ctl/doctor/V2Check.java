@@ -13,6 +13,9 @@ final class V2Check {
     private static final int OK = 200;
     private static final int UNAUTHORIZED = 401;
 
+    /// Cetera's 401 while only v3 auth is enabled. It says nothing about v2 users.
+    private static final String CLOSED_BY_V3_AUTH = "v3 auth is enabled";
+
     private V2Check() {}
 
     static void run(MemberHttp http, List<MemberState> members, Findings findings) throws InterruptedException {
@@ -22,7 +25,8 @@ final class V2Check {
         }
         for (var member : members) {
             var keys = http.get(member.endpoint(), "/v2/keys/");
-            if (keys.status() == OK || keys.status() == UNAUTHORIZED) {
+            if (keys.status() == OK
+                    || (keys.status() == UNAUTHORIZED && !keys.body().contains(CLOSED_BY_V3_AUTH))) {
                 var users = http.get(member.endpoint(), "/v2/auth/users");
                 var roles = http.get(member.endpoint(), "/v2/auth/roles");
                 // The listing may be truncated, so it is not parsed.
