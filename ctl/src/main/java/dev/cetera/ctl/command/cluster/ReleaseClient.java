@@ -8,14 +8,16 @@ import dev.cetera.api.etcdserverpb.ClusterGrpc;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
 import dev.cetera.ctl.rpc.Rpc;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.rpc.Target;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /// Sends requests for a change of release to any member that serves them. The endpoints of the flags may be etcd
@@ -33,8 +35,9 @@ final class ReleaseClient {
         }
     }
 
-    private final Rpc rpc;
-    private final Duration timeout;
+    private final Session session;
+    private final Target target;
+    private final Map<String, Rpc> connections = new HashMap<>();
 
     /// The one that responded last comes first.
     private final List<String> endpoints;
@@ -45,8 +48,8 @@ final class ReleaseClient {
                 .getMembersList()
                 .forEach(member -> all.addAll(member.getClientURLsList()));
         this.endpoints = new ArrayList<>(all);
-        this.rpc = session.connect(session.target().at(endpoints));
-        this.timeout = session.timeout();
+        this.session = session;
+        this.target = session.target();
     }
 
     /// @throws CommandException if repeating the request cannot help
@@ -54,11 +57,12 @@ final class ReleaseClient {
         String failure = null;
         for (var endpoint : List.copyOf(endpoints)) {
             try {
-                var response = rpc.callAt(endpoint, ReleaseGrpc.getChangeMethod(), request, timeout);
+                var response = connection(endpoint)
+                        .callAt(endpoint, ReleaseGrpc.getChangeMethod(), request, session.timeout());
                 endpoints.remove(endpoint);
                 endpoints.addFirst(endpoint);
                 return response;
-            } catch (RpcException e) {
+            } catch (RpcException | CommandException e) {
                 var message = String.valueOf(e.getMessage());
                 if (PERMANENT_ERRORS.contains(message)) {
                     throw new CommandException(ExitCode.ERROR, message);
@@ -74,5 +78,15 @@ final class ReleaseClient {
                     "no member can change the release; replace at least one by Cetera, or follow etcd's own procedure");
         }
         throw new UnavailableException(failure);
+    }
+
+    /// Connects on first use: a member may advertise a URL that is invalid, or unreachable from here.
+    private Rpc connection(String endpoint) throws CommandException {
+        var rpc = connections.get(endpoint);
+        if (rpc == null) {
+            rpc = session.connect(target.at(List.of(endpoint)));
+            connections.put(endpoint, rpc);
+        }
+        return rpc;
     }
 }
