@@ -19,7 +19,7 @@
   </licenses>
 
   <!-- Dependency direction (docs/architecture.md): api, compat and raft are leaves; storage -> raft; state -> storage, api, compat;
-       server -> state; client -> api; ctl -> client, state; junit -> client, and the jars of server;
+       server -> state; client -> api; console -> client; ctl -> console, state; junit -> client, and the jars of server;
        spring-boot-starter -> client; testkit knows nothing of Cetera; lab -> everything. A reversed arrow is a cycle and fails here. -->
   <modules>
     <module>testkit</module>
@@ -29,6 +29,7 @@
     <module>storage</module>
     <module>state</module>
     <module>client</module>
+    <module>console</module>
     <module>ctl</module>
     <module>server</module>
     <module>junit</module>

@@ -38,6 +38,7 @@ install_missing() {
       etcd) packages+=(etcd-server) had_server=no ;;
       etcdctl) packages+=(etcd-client) ;;
       bwrap) packages+=(bubblewrap) ;;
+      chromedriver) packages+=(chromium-driver) ;;
       dpkg-shlibdeps) packages+=(dpkg-dev) ;;
       ip) packages+=(iproute2) ;;
       systemd-analyze) packages+=(systemd) ;;

@@ -38,6 +38,11 @@
       </dependency>
       <dependency>
         <groupId>dev.cetera</groupId>
+        <artifactId>cetera-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cetera</groupId>
         <artifactId>cetera-ctl</artifactId>
         <version>${project.version}</version>
       </dependency>

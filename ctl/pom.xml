@@ -19,6 +19,11 @@
     </dependency>
     <dependency>
       <groupId>dev.cetera</groupId>
+      <artifactId>cetera-console</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.cetera</groupId>
       <artifactId>cetera-state</artifactId>
       <version>${project.version}</version>
     </dependency>

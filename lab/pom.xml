@@ -63,6 +63,23 @@
       <artifactId>cetera-testkit</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Drives the console in the system's Chromium. Without selenium-manager it cannot download a browser. -->
+    <dependency>
+      <groupId>org.seleniumhq.selenium</groupId>
+      <artifactId>selenium-chrome-driver</artifactId>
+      <version>4.53.0</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.seleniumhq.selenium</groupId>
+          <artifactId>selenium-manager</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.google.guava</groupId>
+          <artifactId>guava</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Mutations compile the product's source again, with these annotations in it. -->
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -54,6 +54,11 @@ repack_jar() {
     find "$classes/META-INF/native" -name "*_epoll_$netty_arch.so" -exec mv -t "$work/native" {} +
     rm -r "$classes/META-INF/native"
   fi
+  # Of a WebJar the console serves only ES modules and style sheets.
+  if [ -d "$classes/META-INF/resources/webjars" ]; then
+    find "$classes/META-INF/resources/webjars" -type f ! -name LICENSE ! -name '*.module.js' ! -name '*.esm.js' ! -name '*.css' \
+      ! -path '*/d3-hierarchy/*/src/*' -delete
+  fi
   normalize "$classes"
   (cd "$classes" && find . -type f -printf '%P\n' | sort | zip -q -0 -X -nw -@ "$tree/lib/jars/$2")
 }

@@ -23,6 +23,7 @@ class ImportsTest {
             heap schema mvcc watch lease auth entry v2 cluster apply
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
+            console.value console.service console
             ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session ctl.doctor
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl

@@ -57,6 +57,7 @@ public final class Commands {
                     MigrateCommand.MIGRATE,
                     LockCommand.LOCK,
                     ElectCommand.ELECT,
+                    ConsoleCommand.CONSOLE,
                     AuthCommands.AUTH,
                     UserCommands.USER,
                     RoleCommands.ROLE,

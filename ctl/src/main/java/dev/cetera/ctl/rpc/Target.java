@@ -119,6 +119,10 @@ public record Target(
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, other, login, token, limits);
     }
 
+    public Target with(ClientConfig.Limits other) {
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, other);
+    }
+
     /// Returns a copy with these credentials alone, or with none.
     public Target as(TransportConfig.@Nullable Login other) {
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, other, "", limits);

@@ -32,7 +32,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ExamplesInteropTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final List<String> PUBLISHED = List.of(
-            "api", "client", "compat", "ctl", "junit", "raft", "server", "spring-boot-starter", "state", "storage");
+            "api",
+            "client",
+            "compat",
+            "console",
+            "ctl",
+            "junit",
+            "raft",
+            "server",
+            "spring-boot-starter",
+            "state",
+            "storage");
 
     /// The Javadoc of the other modules would add a third to the build. `-Dcetera.matrix=full` includes it.
     private static final List<String> DOCUMENTED = "full".equals(System.getProperty("cetera.matrix"))
@@ -204,7 +214,7 @@ class ExamplesInteropTest {
                 if (Files.isRegularFile(entry)) {
                     Files.copy(entry, to.resolve(name));
                 } else if (Files.isDirectory(entry)
-                        && !Set.of("target", "dist", ".git").contains(name)
+                        && !Set.of("target", "dist", ".git", "node_modules").contains(name)
                         && !name.endsWith(".etcd")) {
                     copySources(entry, to.resolve(name));
                 }

@@ -1,0 +1,21 @@
+package dev.cetera.console;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/// The settings of a [ConsoleServer].
+///
+/// @param port the loopback port; 0 for a free one
+/// @param allowWrites whether requests may change the cluster
+/// @param timeout the deadline of each request to the cluster
+/// @param tls for members' metrics; null for cleartext
+/// @param doctor examines the cluster; it is called by one thread at a time
+public record ConsoleOptions(
+        int port,
+        boolean allowWrites,
+        Duration timeout,
+        @Nullable SSLContext tls,
+        Supplier<List<Finding>> doctor) {}

@@ -1,0 +1,128 @@
+package dev.cetera.console;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.ClientConfig;
+import dev.cetera.client.KV;
+import dev.cetera.client.Maintenance;
+import dev.cetera.client.Watch;
+import dev.cetera.console.service.Accounts;
+import dev.cetera.console.service.Cached;
+import dev.cetera.console.service.ChangeFeed;
+import dev.cetera.console.service.ClusterMonitor;
+import dev.cetera.console.service.KeyChanges;
+import dev.cetera.console.service.KeyTree;
+import dev.cetera.console.service.Leases;
+import dev.cetera.console.service.Members;
+import dev.cetera.console.service.MetricsClient;
+import dev.cetera.console.service.Sink;
+import dev.cetera.console.service.SpaceScanner;
+import dev.cetera.console.service.Values;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The operations below `/api/`, by name. Each one's kind decides which guards apply to it. Immutable.
+final class Routes {
+    private static final Duration SAMPLE_LIFETIME = Duration.ofSeconds(1);
+    private static final Duration FINDINGS_LIFETIME = Duration.ofSeconds(10);
+
+    private final Map<String, Route> routes = new HashMap<>();
+
+    /// What a route does.
+    enum Kind {
+        READ,
+        STREAM,
+        CHANGE
+    }
+
+    /// Sends one message, or any number if the route is a stream.
+    interface Handler {
+        void handle(Parameters parameters, Sink sink) throws IOException, InterruptedException;
+    }
+
+    /// An operation.
+    record Route(Kind kind, Handler handler) {}
+
+    /// What the page needs to know about this console.
+    record Settings(List<String> endpoints, @Nullable String user, boolean allowWrites) {}
+
+    Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
+        var user = client.config().login().map(ClientConfig.Login::user).orElse(null);
+        var leases = new Leases(client.lease().within(options.timeout()));
+        var accounts = new Accounts(client.auth().within(options.timeout()));
+        read("settings", _ -> new Settings(client.endpoints(), user, options.allowWrites()));
+        read("leases", p -> leases.list(p.text("id"), p.number("offset")));
+        read("access", p -> accounts.list(p.text("name")));
+        addKeyRoutes(
+                client.kv().within(options.timeout()),
+                client.watch(),
+                () -> !client.connectedEndpoints().isEmpty());
+        addClusterRoutes(client, metrics, options);
+    }
+
+    @Nullable
+    Route find(String name) {
+        return routes.get(name);
+    }
+
+    private void addKeyRoutes(KV kv, Watch watch, BooleanSupplier connected) {
+        var tree = new KeyTree(kv);
+        read("tree", p -> tree.list(p.key("prefix"), p.key("from"), p.number("revision")));
+        read("count", p -> tree.count(p.key("prefix"), 0));
+
+        var values = new Values(kv);
+        read("value", p -> values.detail(p.key("key"), p.number("revision"), p.format(), p.is("whole"), p.secrets()));
+        read("source", p -> values.source(p.key("key"), p.secrets()));
+        read("history", p -> values.history(p.key("key"), p.number("revision")));
+        read("diff", p -> values.diff(p.key("key"), p.requiredNumber("from"), p.number("to"), p.secrets()));
+
+        var scanner = new SpaceScanner(kv);
+        routes.put("space", new Route(Kind.STREAM, (p, sink) -> scanner.scan(p.key("prefix"), sink)));
+        routes.put(
+                "watch",
+                new Route(
+                        Kind.STREAM, (p, sink) -> new ChangeFeed(kv, watch, connected, p.key("prefix")).stream(sink)));
+
+        var changes = new KeyChanges(kv);
+        change("put", p -> changes.put(p.key("key"), p.value(), p.requiredNumber("modRevision")));
+        change("delete", p -> changes.delete(p.key("key"), p.requiredNumber("modRevision")));
+        change("delete-prefix", p -> changes.deletePrefix(p.key("prefix"), p.requiredNumber("revision")));
+        change("compact", p -> changes.compact(p.requiredNumber("revision")));
+    }
+
+    private void addClusterRoutes(Client client, MetricsClient metrics, ConsoleOptions options) {
+        // A member that is down delays each sample by this much.
+        var probeTimeout = options.timeout().dividedBy(2);
+        var members = new Members(client, probeTimeout);
+        var overview =
+                new Cached<>(SAMPLE_LIFETIME, new ClusterMonitor(client, members, metrics, probeTimeout)::sample);
+        var findings = new Cached<>(FINDINGS_LIFETIME, options.doctor());
+        read("cluster", _ -> overview.get());
+        read("findings", _ -> findings.get());
+
+        Map<String, Consumer<Parameters>> maintenance = Map.of(
+                "move-leader", p -> members.moveLeader(p.memberId()),
+                "defragment", p -> members.defragment(p.memberId()),
+                "disarm", p -> members.disarm(p.memberId(), p.choice("kind", Maintenance.AlarmKind.class)));
+        maintenance.forEach((name, action) -> change(name, p -> {
+            action.accept(p);
+            overview.invalidate();
+            findings.invalidate();
+            return Map.of();
+        }));
+    }
+
+    private void read(String name, Function<Parameters, Object> operation) {
+        routes.put(name, new Route(Kind.READ, (p, sink) -> sink.send(operation.apply(p))));
+    }
+
+    private void change(String name, Function<Parameters, Object> operation) {
+        routes.put(name, new Route(Kind.CHANGE, (p, sink) -> sink.send(operation.apply(p))));
+    }
+}

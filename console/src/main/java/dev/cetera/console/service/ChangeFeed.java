@@ -1,0 +1,147 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.KV;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.Watch;
+import dev.cetera.client.WatchEvent;
+import dev.cetera.client.WatchOption;
+import dev.cetera.console.value.ByteText;
+import dev.cetera.console.value.DecodedValue;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Streams the changes under a prefix to one page, with the prefixes that change most.
+///
+/// Every event is counted, but an update carries only the latest ones, so a busy cluster cannot overload the page.
+/// Nothing of a secret's value is sent. Confined to the thread of its request.
+public final class ChangeFeed {
+    private static final Duration UPDATE_INTERVAL = Duration.ofMillis(300);
+    private static final int EVENTS_PER_UPDATE = 100;
+    private static final int PREVIEW_BYTES = 160;
+    private static final int MAX_PREFIXES = 2000;
+    private static final int REPORTED_PREFIXES = 12;
+    /// Changes are counted for folders this far below the watched prefix.
+    private static final int PREFIX_DEPTH = 3;
+
+    private final KV kv;
+    private final Watch watch;
+    private final BooleanSupplier connected;
+    private final Key prefix;
+    private final ArrayDeque<Change> latest = new ArrayDeque<>();
+    private final Map<Key, Long> counts = new HashMap<>();
+    private long total;
+
+    /// What happened to a key.
+    public enum Type {
+        CREATE,
+        UPDATE,
+        DELETE
+    }
+
+    /// One event.
+    ///
+    /// @param number its position in the stream, from 1
+    /// @param preview the kind or the start of the value; null for a secret
+    public record Change(
+            long number,
+            Type type,
+            String key,
+            long revision,
+            int size,
+            @Nullable String preview) {}
+
+    /// The number of changes under a prefix.
+    public record Activity(String prefix, long changes) {}
+
+    /// The latest changes since the previous update, and the counts since the stream began.
+    public record Update(List<Change> changes, long total, List<Activity> busiest, boolean connected) {}
+
+    public ChangeFeed(KV kv, Watch watch, BooleanSupplier connected, Key prefix) {
+        this.kv = kv;
+        this.watch = watch;
+        this.connected = connected;
+        this.prefix = prefix;
+    }
+
+    /// Sends updates until the sink or the watch fails. Every change after the first update is counted.
+    public void stream(Sink sink) throws IOException {
+        var keys = KeyRange.prefix(prefix);
+        // A read fails within the timeout if the cluster is down; opening a watch would wait without end.
+        long revision = new KeyTree(kv).count(prefix, 0).revision();
+        try (var events = watch.begin(keys, WatchOption.DEFAULTS.withStartRevision(revision + 1))) {
+            while (true) {
+                sink.send(update());
+                long deadline = System.nanoTime() + UPDATE_INTERVAL.toNanos();
+                for (long left = UPDATE_INTERVAL.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+                    events.poll(Duration.ofNanos(left)).ifPresent(batch -> add(batch.events()));
+                }
+            }
+        }
+    }
+
+    private void add(List<WatchEvent> events) {
+        for (int i = 0; i < events.size(); i++) {
+            total++;
+            count(events.get(i).key());
+            if (events.size() - i <= EVENTS_PER_UPDATE) {
+                if (latest.size() == EVENTS_PER_UPDATE) {
+                    latest.removeFirst();
+                }
+                latest.add(change(events.get(i)));
+            }
+        }
+    }
+
+    private Change change(WatchEvent event) {
+        var type = !event.isPut() ? Type.DELETE : event.isCreate() ? Type.CREATE : Type.UPDATE;
+        var value = event.kv().value();
+        String preview = null;
+        if (!Values.isSecret(event.key())) {
+            var start = new byte[Math.min(value.length(), PREVIEW_BYTES)];
+            value.buffer().get(start);
+            preview = DecodedValue.summary(start);
+        }
+        return new Change(total, type, ByteText.of(event.key()), event.revision(), value.length(), preview);
+    }
+
+    private void count(Key key) {
+        var folder = prefix;
+        for (int depth = 0; depth < PREFIX_DEPTH; depth++) {
+            var deeper = RangeCursor.throughSlash(key, folder.length());
+            if (depth == 0 || RangeCursor.endsWithSlash(deeper)) {
+                folder = deeper;
+            }
+        }
+        counts.merge(folder, 1L, Long::sum);
+        if (counts.size() > MAX_PREFIXES) {
+            var kept = busiest(MAX_PREFIXES / 2).stream()
+                    .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
+                    .toList();
+            counts.clear();
+            kept.forEach(entry -> counts.put(entry.getKey(), entry.getValue()));
+        }
+    }
+
+    private List<Map.Entry<Key, Long>> busiest(int limit) {
+        return counts.entrySet().stream()
+                .sorted(Map.Entry.<Key, Long>comparingByValue().reversed().thenComparing(Map.Entry.comparingByKey()))
+                .limit(limit)
+                .toList();
+    }
+
+    private Update update() {
+        var changes = List.copyOf(latest);
+        latest.clear();
+        var busiest = busiest(REPORTED_PREFIXES).stream()
+                .map(entry -> new Activity(ByteText.of(entry.getKey()), entry.getValue()))
+                .toList();
+        return new Update(changes, total, busiest, connected.getAsBoolean());
+    }
+}

@@ -1,0 +1,189 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.Cluster;
+import dev.cetera.client.Maintenance;
+import dev.cetera.console.service.ConsoleException.Problem;
+import dev.cetera.console.service.Members.Located;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/// Samples the members' status, alarms and metrics, and keeps the recent samples for the charts. It samples only when
+/// it is called. Not thread-safe; see [Cached].
+public final class ClusterMonitor {
+    private static final Duration CHART_SPAN = Duration.ofMinutes(5);
+    private static final int MAX_POINTS = 300;
+
+    private final Client client;
+    private final Members members;
+    private final MetricsClient metrics;
+    private final Duration timeout;
+    private final ArrayDeque<Point> points = new ArrayDeque<>();
+    private Map<String, MetricsSample> previous = Map.of();
+
+    /// A member's role in raft.
+    public enum Role {
+        LEADER,
+        FOLLOWER,
+        LEARNER
+    }
+
+    /// What a reachable member reports.
+    ///
+    /// @param lag the entries that the most advanced member has committed and this one has not applied
+    /// @param quota 0 if unknown
+    public record Status(
+            String version, long revision, long raftTerm, long lag, long dbSize, long dbSizeInUse, long quota) {}
+
+    /// A member, with either its status or the reason why there is none.
+    public record Member(
+            String id,
+            String name,
+            String endpoint,
+            Role role,
+            @Nullable Status status,
+            @Nullable Problem problem) {}
+
+    /// An active alarm.
+    public record Alarm(String member, Maintenance.AlarmKind kind) {}
+
+    /// One member's values at one time, with durations in seconds.
+    ///
+    /// @param roundTrip of the console's own status request
+    public record Reading(
+            @Nullable Double requests,
+            @Nullable Double latency,
+            @Nullable Double fsync,
+            double leaderChanges,
+            double roundTrip) {}
+
+    /// The readings of all members at one time, by member ID.
+    public record Point(long millis, Map<String, Reading> readings) {}
+
+    /// The state of the cluster.
+    ///
+    /// @param alarms null if they cannot be read, which needs a quorum
+    /// @param hasLatency whether any member exports request durations
+    public record Overview(
+            List<Member> members, @Nullable List<Alarm> alarms, List<Point> points, boolean hasLatency) {}
+
+    public ClusterMonitor(Client client, Members members, MetricsClient metrics, Duration timeout) {
+        this.client = client;
+        this.members = members;
+        this.metrics = metrics;
+        this.timeout = timeout;
+    }
+
+    /// Takes a sample.
+    public Overview sample() {
+        var alarms = client.maintenance().within(timeout).async().alarms();
+        var located = members.locate();
+        var samples = fetchMetrics(located);
+        addPoint(located, samples);
+        long committed = located.stream()
+                .map(each -> each.probe().status())
+                .filter(Objects::nonNull)
+                .mapToLong(status -> status.status().raftIndex())
+                .max()
+                .orElse(0);
+        var active = resultOrNull(alarms);
+        return new Overview(
+                located.stream()
+                        .map(each -> member(each, committed, samples.get(id(each))))
+                        .toList(),
+                active == null
+                        ? null
+                        : active.alarms().stream()
+                                .map(alarm -> new Alarm(Long.toHexString(alarm.memberId()), alarm.kind()))
+                                .toList(),
+                new ArrayList<>(points),
+                samples.values().stream().anyMatch(MetricsSample::hasLatency));
+    }
+
+    private Map<String, MetricsSample> fetchMetrics(List<Located> located) {
+        var pending = new HashMap<String, CompletableFuture<MetricsSample>>();
+        for (var each : located) {
+            if (each.probe().status() != null) {
+                pending.put(id(each), metrics.fetch(each.probe().endpoint(), timeout));
+            }
+        }
+        var samples = new HashMap<String, MetricsSample>();
+        pending.forEach((id, future) -> {
+            var sample = resultOrNull(future);
+            if (sample != null) {
+                samples.put(id, sample);
+            }
+        });
+        return samples;
+    }
+
+    private void addPoint(List<Located> located, Map<String, MetricsSample> samples) {
+        var readings = new HashMap<String, Reading>();
+        for (var each : located) {
+            var sample = samples.get(id(each));
+            if (sample != null) {
+                var rates = sample.since(previous.get(id(each)));
+                readings.put(
+                        id(each),
+                        new Reading(
+                                rates.requestsPerSecond(),
+                                rates.latencySeconds(),
+                                rates.fsyncSeconds(),
+                                sample.leaderChanges(),
+                                each.probe().seconds()));
+            }
+        }
+        previous = samples;
+        long now = System.currentTimeMillis();
+        points.add(new Point(now, readings));
+        while (points.size() > MAX_POINTS || points.getFirst().millis() < now - CHART_SPAN.toMillis()) {
+            points.removeFirst();
+        }
+    }
+
+    private static Member member(Located located, long committed, @Nullable MetricsSample sample) {
+        var member = located.member();
+        var role = member.role() == Cluster.Role.LEARNER
+                ? Role.LEARNER
+                : Members.leads(located) ? Role.LEADER : Role.FOLLOWER;
+        var probe = located.probe();
+        var status = probe.status() == null ? null : status(probe.status(), committed, sample);
+        return new Member(id(located), member.name(), probe.endpoint(), role, status, probe.problem());
+    }
+
+    private static Status status(
+            Maintenance.DetailedStatusResponse detailed, long committed, @Nullable MetricsSample sample) {
+        var status = detailed.status();
+        // Older releases report neither the applied index nor the quota.
+        long applied = status.raftAppliedIndex() > 0 ? status.raftAppliedIndex() : status.raftIndex();
+        long quota = detailed.dbSizeQuota() > 0 || sample == null ? detailed.dbSizeQuota() : sample.quota();
+        return new Status(
+                status.version(),
+                status.header().revision(),
+                status.raftTerm(),
+                Math.max(0, committed - applied),
+                status.dbSize(),
+                status.dbSizeInUse(),
+                quota);
+    }
+
+    private static String id(Located located) {
+        return Long.toHexString(located.member().id());
+    }
+
+    private static <T> @Nullable T resultOrNull(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package dev.cetera.console.service;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.client.Code;
+import dev.cetera.client.EtcdException;
+import dev.cetera.client.RefusedException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A request that failed, with the reason by which the page chooses what to show.
+public final class ConsoleException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final Reason reason;
+
+    /// Why a request failed.
+    public enum Reason {
+        BAD_REQUEST(400),
+        BAD_TOKEN(401),
+        FORBIDDEN(403),
+        NO_PERMISSION(403),
+        NOT_FOUND(404),
+        CONFLICT(409),
+        COMPACTED(410),
+        TOO_LARGE(413),
+        REFUSED(422),
+        BUSY(429),
+        INTERNAL(500),
+        UNAVAILABLE(503);
+
+        private final int httpStatus;
+
+        Reason(int httpStatus) {
+            this.httpStatus = httpStatus;
+        }
+
+        public int httpStatus() {
+            return httpStatus;
+        }
+    }
+
+    /// The failure as the page receives it.
+    public record Problem(Reason reason, String message) {}
+
+    public ConsoleException(Reason reason, String message) {
+        super(message);
+        this.reason = reason;
+    }
+
+    /// Classifies any failure of a request.
+    public static Problem problem(Throwable failure) {
+        return switch (failure) {
+            case ConsoleException own -> new Problem(own.reason, String.valueOf(own.getMessage()));
+            case EtcdException etcd -> new Problem(reason(etcd), String.valueOf(etcd.getMessage()));
+            default -> new Problem(Reason.INTERNAL, failure.toString());
+        };
+    }
+
+    static Reason reason(EtcdException failure) {
+        var refused = failure instanceof RefusedException known ? known : null;
+        if (isAny(refused, Refusal.COMPACTED)) {
+            return Reason.COMPACTED;
+        }
+        if (failure.code() == Code.PERMISSION_DENIED
+                || failure.code() == Code.UNAUTHENTICATED
+                || isAny(refused, Refusal.USER_EMPTY, Refusal.RAW_USER_EMPTY, Refusal.RAW_PERMISSION_DENIED)
+                || isAny(refused, Refusal.AUTH_FAILED, Refusal.RAW_USER_NOT_FOUND)) {
+            return Reason.NO_PERMISSION;
+        }
+        return failure.code() == Code.UNAVAILABLE || failure.code() == Code.DEADLINE_EXCEEDED
+                ? Reason.UNAVAILABLE
+                : Reason.REFUSED;
+    }
+
+    private static boolean isAny(@Nullable RefusedException refused, Refusal... refusals) {
+        return refused != null && Stream.of(refusals).anyMatch(refused::is);
+    }
+}

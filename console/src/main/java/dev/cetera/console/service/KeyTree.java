@@ -1,0 +1,76 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.GetOption;
+import dev.cetera.client.KV;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.console.value.ByteText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Lists the keys and folders directly below a prefix, one page at a time. It skips the contents of folders and reads
+/// no values, so a page costs about the same in a store of any size. Thread-safe.
+public final class KeyTree {
+    private static final int PAGE_ENTRIES = 200;
+    /// After this time a page is returned as it is.
+    private static final Duration PAGE_TIME = Duration.ofMillis(500);
+
+    private final KV kv;
+
+    /// A key, or a folder: a prefix that ends with a slash.
+    ///
+    /// @param keys the number of keys in a folder; 0 for a key
+    public record Entry(String key, long keys) {}
+
+    /// A page of entries.
+    ///
+    /// @param next where the next page starts; null after the last one
+    public record Page(List<Entry> entries, @Nullable String next) {}
+
+    /// The number of keys with a prefix, at a revision.
+    public record Count(long keys, long revision) {}
+
+    public KeyTree(KV kv) {
+        this.kv = kv;
+    }
+
+    /// Lists the entries from `from` on, as of `revision`, or as of now if that is 0.
+    public Page list(Key prefix, Key from, long revision) {
+        long deadline = System.nanoTime() + PAGE_TIME.toNanos();
+        var cursor = new RangeCursor(kv, prefix, from);
+        var entries = new ArrayList<Entry>();
+        long at = revision;
+        while (!cursor.isDone()
+                && entries.size() < PAGE_ENTRIES
+                && (entries.isEmpty() || System.nanoTime() - deadline < 0)) {
+            var batch = cursor.next(
+                    GetOption.DEFAULTS.withRevision(at).withKeysOnly().withLimit(PAGE_ENTRIES));
+            at = at == 0 ? batch.header().revision() : at;
+            SequencedMap<Key, Long> children = new TreeMap<>();
+            for (var each : batch.kvs()) {
+                var child = RangeCursor.throughSlash(each.key(), prefix.length());
+                boolean folder = child.length() > prefix.length() && RangeCursor.endsWithSlash(child);
+                children.merge(child, folder ? 1L : 0L, Long::sum);
+            }
+            var last = children.lastEntry();
+            if (last != null && last.getValue() > 0 && cursor.position().startsWith(last.getKey())) {
+                children.put(last.getKey(), count(last.getKey(), at).keys());
+                cursor.skip(last.getKey());
+            }
+            children.forEach((child, keys) -> entries.add(new Entry(ByteText.of(child), keys)));
+        }
+        return new Page(entries, cursor.isDone() ? null : ByteText.of(cursor.position()));
+    }
+
+    /// Counts the keys of a prefix as of `revision`, or as of now if that is 0.
+    public Count count(Key prefix, long revision) {
+        var response = kv.get(
+                KeyRange.prefix(prefix),
+                GetOption.DEFAULTS.withRevision(revision).withCountOnly());
+        return new Count(response.count(), revision == 0 ? response.header().revision() : revision);
+    }
+}

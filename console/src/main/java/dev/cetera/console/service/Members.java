@@ -1,0 +1,143 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.Cluster;
+import dev.cetera.client.EtcdException;
+import dev.cetera.client.Maintenance;
+import dev.cetera.client.Maintenance.DetailedStatusResponse;
+import dev.cetera.console.service.ConsoleException.Problem;
+import dev.cetera.console.service.ConsoleException.Reason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the members of a cluster, and runs the maintenance calls that address one of them.
+///
+/// A member is reached through the user's endpoint that leads to it, because its advertised URL may not be reachable
+/// from here. The page names members only by ID, so it cannot direct a connection elsewhere. Thread-safe.
+public final class Members {
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration DEFRAGMENT_TIMEOUT = Duration.ofMinutes(10);
+
+    private final Client client;
+    private final Duration timeout;
+
+    /// The outcome of a status request: either `status` or `problem`.
+    record Probe(
+            String endpoint,
+            @Nullable DetailedStatusResponse status,
+            @Nullable Problem problem,
+            double seconds) {}
+
+    /// A member and its latest probe.
+    record Located(Cluster.Member member, Probe probe) {}
+
+    /// Creates the service.
+    ///
+    /// @param timeout how long a member may take to report its status
+    public Members(Client client, Duration timeout) {
+        this.client = client;
+        this.timeout = timeout;
+    }
+
+    /// Probes all members in parallel, and returns them in the order of their names.
+    List<Located> locate() {
+        var configured = client.endpoints().stream().map(this::probe).toList();
+        var members = client.cluster().within(timeout).listSerializable().members();
+        var byId = new HashMap<Long, Probe>();
+        var byEndpoint = new HashMap<String, Probe>();
+        for (var probe : configured.stream().map(CompletableFuture::join).toList()) {
+            byEndpoint.put(probe.endpoint(), probe);
+            if (probe.status() != null) {
+                byId.put(probe.status().status().header().memberId(), probe);
+            }
+        }
+        var located = new ArrayList<CompletableFuture<Located>>();
+        for (var member : members) {
+            var url = member.clientUrls().isEmpty() ? "" : member.clientUrls().getFirst();
+            var known = byId.getOrDefault(member.id(), byEndpoint.get(url));
+            var probe = known == null ? probe(url) : CompletableFuture.completedFuture(known);
+            located.add(probe.thenApply(result -> new Located(member, verified(member, result))));
+        }
+        return located.stream()
+                .map(CompletableFuture::join)
+                .sorted(Comparator.comparing(each -> each.member().name()))
+                .toList();
+    }
+
+    /// Members often advertise the same URL, such as localhost.
+    private static Probe verified(Cluster.Member member, Probe probe) {
+        return probe.status() == null || probe.status().status().header().memberId() == member.id()
+                ? probe
+                : failed(probe.endpoint(), "another member responds at the advertised URL");
+    }
+
+    private CompletableFuture<Probe> probe(String endpoint) {
+        if (endpoint.isEmpty()) {
+            return CompletableFuture.completedFuture(failed(endpoint, "the member has not started"));
+        }
+        long start = System.nanoTime();
+        try {
+            return client.maintenance()
+                    .within(timeout)
+                    .async()
+                    .detailedStatus(endpoint)
+                    .handle((status, failure) -> new Probe(
+                            endpoint,
+                            status,
+                            failure == null ? null : problem(failure),
+                            (System.nanoTime() - start) / 1e9));
+        } catch (IllegalArgumentException | EtcdException e) {
+            return CompletableFuture.completedFuture(failed(endpoint, String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static Probe failed(String endpoint, String message) {
+        return new Probe(endpoint, null, new Problem(Reason.UNAVAILABLE, message), 0);
+    }
+
+    static Problem problem(Throwable failure) {
+        var cause = failure.getCause();
+        return ConsoleException.problem(failure instanceof CompletionException && cause != null ? cause : failure);
+    }
+
+    static boolean leads(Located located) {
+        var status = located.probe().status();
+        return status != null && status.status().leader() == located.member().id();
+    }
+
+    /// Transfers leadership to a member.
+    public void moveLeader(long memberId) {
+        var _ = client.maintenance()
+                .within(CHANGE_TIMEOUT)
+                .moveLeader(endpoint(Members::leads, "the leader"), memberId);
+    }
+
+    /// Defragments a member's backend.
+    public void defragment(long memberId) {
+        var endpoint = endpoint(each -> each.member().id() == memberId, "member " + Long.toHexString(memberId));
+        var _ = client.maintenance().within(DEFRAGMENT_TIMEOUT).defragment(endpoint);
+    }
+
+    /// Disarms one alarm of a member.
+    public void disarm(long memberId, Maintenance.AlarmKind kind) {
+        if (kind == Maintenance.AlarmKind.NONE) {
+            throw new ConsoleException(Reason.BAD_REQUEST, "the kind of alarm must be NO_SPACE or CORRUPT");
+        }
+        var _ = client.maintenance().within(CHANGE_TIMEOUT).disarm(new Maintenance.Alarm(memberId, kind));
+    }
+
+    private String endpoint(Predicate<Located> wanted, String description) {
+        return locate().stream()
+                .filter(each -> each.probe().status() != null && wanted.test(each))
+                .map(each -> each.probe().endpoint())
+                .findFirst()
+                .orElseThrow(() -> new ConsoleException(Reason.UNAVAILABLE, "cannot reach " + description));
+    }
+}

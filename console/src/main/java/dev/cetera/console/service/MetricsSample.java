@@ -1,0 +1,105 @@
+package dev.cetera.console.service;
+
+import java.util.Iterator;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The series that the console charts, from one response of a member's `/metrics`. Immutable once parsed.
+final class MetricsSample {
+    private static final Pattern LINE = Pattern.compile("(\\w+)(\\{.*})? ([-+.\\deE]+)( \\d+)?");
+    private static final Pattern BOUND = Pattern.compile("le=\"(\\+Inf|[-+.\\deE]+)\"");
+    private static final int MAX_BUCKETS = 200;
+    private static final double QUANTILE = 0.99;
+
+    private final long millis;
+    private final NavigableMap<Double, Double> latency = new TreeMap<>();
+    private final NavigableMap<Double, Double> fsync = new TreeMap<>();
+    private double requests;
+    private double leaderChanges;
+    private long quota;
+
+    /// What a member did between two samples. A quantile is null if nothing was observed.
+    record Rates(
+            @Nullable Double requestsPerSecond,
+            @Nullable Double latencySeconds,
+            @Nullable Double fsyncSeconds) {}
+
+    /// Parses Prometheus' text format.
+    MetricsSample(long millis, Iterator<String> lines) {
+        this.millis = millis;
+        lines.forEachRemaining(line -> {
+            var found = LINE.matcher(line);
+            if (found.matches()) {
+                add(found.group(1), String.valueOf(found.group(2)), Double.parseDouble(found.group(3)));
+            }
+        });
+    }
+
+    private void add(String name, String labels, double value) {
+        switch (name) {
+            case "grpc_server_started_total" -> requests += value;
+            case "etcd_server_leader_changes_seen_total" -> leaderChanges = value;
+            case "etcd_server_quota_backend_bytes" -> quota = (long) value;
+            case "etcd_disk_wal_fsync_duration_seconds_bucket" -> addBucket(fsync, labels, value);
+            case "grpc_server_handling_seconds_bucket" -> {
+                if (labels.contains("grpc_type=\"unary\"")) {
+                    addBucket(latency, labels, value);
+                }
+            }
+            default -> {}
+        }
+    }
+
+    private static void addBucket(NavigableMap<Double, Double> histogram, String labels, double count) {
+        var bound = BOUND.matcher(labels);
+        if (bound.find() && histogram.size() < MAX_BUCKETS) {
+            histogram.merge(Double.valueOf(bound.group(1).replace("+Inf", "Infinity")), count, Double::sum);
+        }
+    }
+
+    long quota() {
+        return quota;
+    }
+
+    double leaderChanges() {
+        return leaderChanges;
+    }
+
+    /// etcd exports request durations only with `--metrics=extensive`.
+    boolean hasLatency() {
+        return !latency.isEmpty();
+    }
+
+    Rates since(@Nullable MetricsSample earlier) {
+        // Counters start again when a member restarts.
+        if (earlier == null || requests < earlier.requests || millis <= earlier.millis) {
+            return new Rates(null, null, null);
+        }
+        return new Rates(
+                (requests - earlier.requests) * 1000 / (millis - earlier.millis),
+                quantile(latency, earlier.latency),
+                quantile(fsync, earlier.fsync));
+    }
+
+    /// Interpolates within a bucket, as Prometheus' `histogram_quantile` does.
+    private static @Nullable Double quantile(NavigableMap<Double, Double> now, NavigableMap<Double, Double> earlier) {
+        double all = Double.POSITIVE_INFINITY;
+        double rank = QUANTILE * (now.getOrDefault(all, 0.0) - earlier.getOrDefault(all, 0.0));
+        if (rank <= 0) {
+            return null;
+        }
+        double lower = 0;
+        double below = 0;
+        for (var bucket : now.headMap(all, false).entrySet()) {
+            double count = bucket.getValue() - earlier.getOrDefault(bucket.getKey(), 0.0);
+            if (count >= rank) {
+                return lower + (bucket.getKey() - lower) * (rank - below) / (count - below);
+            }
+            lower = bucket.getKey();
+            below = count;
+        }
+        return lower;
+    }
+}

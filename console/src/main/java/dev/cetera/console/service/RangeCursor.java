@@ -1,0 +1,96 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.GetOption;
+import dev.cetera.client.GetResponse;
+import dev.cetera.client.KV;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import java.util.Arrays;
+
+/// Reads the keys of a prefix in order, one batch at a time.
+///
+/// etcd visits every index entry of a requested range, whatever the limit, so paging to the end of a large prefix takes
+/// quadratic time. The cursor therefore ends each range where the first `depth` bytes of its position end. It raises
+/// `depth` when a range holds many keys, and lowers it when one is exhausted. Confined to one thread.
+final class RangeCursor {
+    private static final int WIDE_RANGE_KEYS = 20_000;
+
+    private final KV kv;
+    private final Key prefix;
+    private Key position;
+    private int depth;
+    private int widening = 1;
+    private boolean done;
+
+    /// Starts at `from`, or at the start of the prefix if that is later.
+    RangeCursor(KV kv, Key prefix, Key from) {
+        this.kv = kv;
+        this.prefix = prefix;
+        this.position = KeyRange.prefix(prefix).key();
+        this.depth = prefix.length();
+        if (from.compareTo(position) > 0) {
+            position = from;
+            done = !from.startsWith(prefix);
+        }
+    }
+
+    boolean isDone() {
+        return done;
+    }
+
+    /// Returns the least key that has not been read or skipped.
+    Key position() {
+        return position;
+    }
+
+    /// Reads the next batch, which may be empty before the end.
+    GetResponse next(GetOption option) {
+        var window = head(position, depth);
+        var response = kv.get(KeyRange.between(position, window.prefixEnd()), option);
+        if (response.more()) {
+            var last = response.kvs().getLast().key();
+            position = last.next();
+            widening = 1;
+            if (response.count() > WIDE_RANGE_KEYS) {
+                int shared = Arrays.mismatch(response.kvs().getFirst().key().bytes(), last.bytes());
+                depth = Math.min(last.length(), Math.max(depth + 1, shared - 1));
+            }
+        } else {
+            skip(window);
+            widening = response.kvs().isEmpty() ? Math.min(2 * widening, 1 << 20) : 1;
+            depth = Math.max(prefix.length(), Math.min(depth, position.length()) - widening);
+        }
+        return response;
+    }
+
+    /// Moves past all keys that start with `skipped`.
+    void skip(Key skipped) {
+        var rest = KeyRange.prefix(skipped);
+        if (rest.isOpen() || !rest.end().startsWith(prefix)) {
+            done = true;
+        } else if (rest.end().compareTo(position) > 0) {
+            position = rest.end();
+        }
+    }
+
+    /// Returns at most the first `length` bytes of `key`.
+    static Key head(Key key, int length) {
+        return length >= key.length() ? key : Key.of(key.buffer().slice(0, length));
+    }
+
+    /// Returns `key` up to and including its first slash at or after `offset`, or all of it if there is none.
+    static Key throughSlash(Key key, int offset) {
+        var bytes = key.buffer().slice();
+        for (int i = offset; i < key.length(); i++) {
+            if (bytes.get(i) == '/') {
+                return head(key, i + 1);
+            }
+        }
+        return key;
+    }
+
+    /// Returns whether `key` ends with a slash.
+    static boolean endsWithSlash(Key key) {
+        return !key.isEmpty() && key.buffer().slice().get(key.length() - 1) == '/';
+    }
+}

@@ -1,0 +1,175 @@
+package dev.cetera.console.service;
+
+import dev.cetera.client.EtcdException;
+import dev.cetera.client.GetOption;
+import dev.cetera.client.KV;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
+import dev.cetera.console.service.ConsoleException.Reason;
+import dev.cetera.console.value.ByteText;
+import dev.cetera.console.value.DecodedValue;
+import dev.cetera.console.value.DecodedValue.Format;
+import dev.cetera.console.value.DecodedValue.Rendering;
+import dev.cetera.console.value.LineDiff;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Reads a key's value, its history and the differences between its revisions. No result contains anything of a secret
+/// unless the request asks to reveal it. Thread-safe.
+public final class Values {
+    private static final int PREVIEW_CHARS = 64 << 10;
+    private static final int MAX_CHARS = 8 << 20;
+    private static final int HISTORY_PAGE = 25;
+
+    private final KV kv;
+
+    /// Whether a request may return a secret.
+    public enum Secrets {
+        HIDDEN,
+        REVEALED
+    }
+
+    /// A key's metadata.
+    ///
+    /// @param lease in hexadecimal; null for none
+    public record Metadata(
+            long createRevision,
+            long modRevision,
+            long version,
+            @Nullable String lease,
+            int size,
+            boolean secret) {}
+
+    /// A value for display.
+    ///
+    /// @param rendering null for a hidden secret
+    public record Detail(
+            Metadata metadata,
+            @Nullable String kind,
+            List<Format> formats,
+            @Nullable Rendering rendering) {}
+
+    /// A value for editing: the text itself, or its bytes in hexadecimal if a text field would change them.
+    public record Source(long modRevision, Format format, String text) {}
+
+    /// One put of a key.
+    public record Version(long revision, long version) {}
+
+    /// Why a page of history ends.
+    public enum HistoryEnd {
+        CREATED,
+        COMPACTED,
+        MORE
+    }
+
+    /// Versions of a key, newest first.
+    public record History(List<Version> versions, HistoryEnd end) {}
+
+    public Values(KV kv) {
+        this.kv = kv;
+    }
+
+    /// Returns whether Kubernetes would store a secret at `key`. Its root prefix is configurable, so any matches.
+    static boolean isSecret(Key key) {
+        return ("/" + key.string()).contains("/secrets/");
+    }
+
+    /// Reads a key as of `revision`, or as of now if that is 0.
+    ///
+    /// @param whole whether to render more than the start of a long value
+    public Detail detail(Key key, long revision, @Nullable Format format, boolean whole, Secrets secrets) {
+        var found = require(key, revision);
+        var metadata = new Metadata(
+                found.createRevision(),
+                found.modRevision(),
+                found.version(),
+                found.lease() == 0 ? null : Long.toHexString(found.lease()),
+                found.value().length(),
+                isSecret(key));
+        if (isSecret(key) && secrets == Secrets.HIDDEN) {
+            return new Detail(metadata, null, List.of(), null);
+        }
+        var value = new DecodedValue(found.value().bytes());
+        return new Detail(
+                metadata, value.kind(), value.formats(), value.render(format, whole ? MAX_CHARS : PREVIEW_CHARS));
+    }
+
+    /// Reads the current value for editing.
+    public Source source(Key key, Secrets secrets) {
+        requireVisible(key, secrets);
+        var found = require(key, 0);
+        var bytes = found.value().bytes();
+        return ByteText.isPlain(bytes)
+                ? new Source(found.modRevision(), Format.TEXT, found.value().string())
+                : new Source(
+                        found.modRevision(),
+                        Format.HEX,
+                        HexFormat.ofDelimiter(" ").formatHex(bytes));
+    }
+
+    /// Lists the versions up to `revision`, or up to now if that is 0, back to the key's creation.
+    public History history(Key key, long revision) {
+        var versions = new ArrayList<Version>();
+        long at = revision;
+        while (versions.size() < HISTORY_PAGE) {
+            Optional<KeyValue> found;
+            try {
+                found = kv.get(
+                                KeyRange.of(key),
+                                GetOption.DEFAULTS.withRevision(at).withKeysOnly())
+                        .first();
+            } catch (EtcdException e) {
+                if (ConsoleException.reason(e) != Reason.COMPACTED) {
+                    throw e;
+                }
+                return new History(versions, HistoryEnd.COMPACTED);
+            }
+            found.ifPresent(put -> versions.add(new Version(put.modRevision(), put.version())));
+            if (found.isEmpty() || found.get().version() == 1) {
+                return new History(versions, HistoryEnd.CREATED);
+            }
+            at = found.get().modRevision() - 1;
+        }
+        return new History(versions, HistoryEnd.MORE);
+    }
+
+    /// Compares the key's values as of two revisions. A missing key counts as empty.
+    public LineDiff diff(Key key, long from, long to, Secrets secrets) {
+        requireVisible(key, secrets);
+        var before = decode(read(key, from));
+        var after = decode(read(key, to));
+        var diff = diff(before, after, null);
+        // Formatting can hide a difference, such as one in white space.
+        return diff.lines().isEmpty() ? diff(before, after, Format.TEXT) : diff;
+    }
+
+    private static LineDiff diff(DecodedValue before, DecodedValue after, @Nullable Format format) {
+        var current = after.render(format, MAX_CHARS);
+        var old = before.render(current.format(), MAX_CHARS);
+        var diff = LineDiff.of(old.text(), current.text());
+        return new LineDiff(diff.lines(), diff.truncated() || old.truncated() || current.truncated());
+    }
+
+    private static DecodedValue decode(Optional<KeyValue> found) {
+        return new DecodedValue(found.map(each -> each.value().bytes()).orElse(new byte[0]));
+    }
+
+    private static void requireVisible(Key key, Secrets secrets) {
+        if (isSecret(key) && secrets == Secrets.HIDDEN) {
+            throw new ConsoleException(Reason.FORBIDDEN, "the value is a secret; reveal it first");
+        }
+    }
+
+    private KeyValue require(Key key, long revision) {
+        return read(key, revision).orElseThrow(() -> new ConsoleException(Reason.NOT_FOUND, "the key does not exist"));
+    }
+
+    private Optional<KeyValue> read(Key key, long revision) {
+        return kv.get(KeyRange.of(key), GetOption.DEFAULTS.withRevision(revision))
+                .first();
+    }
+}

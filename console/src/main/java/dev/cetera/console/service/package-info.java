@@ -1,0 +1,5 @@
+/// The console's reads and changes of a cluster. Their results are records, which are sent to the page as JSON.
+@NullMarked
+package dev.cetera.console.service;
+
+import org.jspecify.annotations.NullMarked;

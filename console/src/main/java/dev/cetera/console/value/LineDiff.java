@@ -1,0 +1,94 @@
+package dev.cetera.console.value;
+
+import com.github.difflib.DiffUtils;
+import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The changed lines between two texts, with some context. Immutable.
+///
+/// @param truncated whether the texts differ in more lines than are compared
+public record LineDiff(List<Line> lines, boolean truncated) {
+    /// The comparison takes quadratic time in the worst case.
+    private static final int MAX_LINES = 3000;
+
+    private static final int MAX_LINE_CHARS = 2000;
+    private static final int CONTEXT = 3;
+
+    /// What a line of the result stands for.
+    public enum Change {
+        SAME,
+        REMOVED,
+        ADDED,
+        SKIPPED
+    }
+
+    /// A line of either text, or a note on unchanged lines that were skipped.
+    public record Line(Change change, String text) {}
+
+    /// Compares two texts.
+    public static LineDiff of(String before, String after) {
+        var old = split(before);
+        var current = split(after);
+        int first = 0;
+        while (first < old.size() && first < current.size() && old.get(first).equals(current.get(first))) {
+            first++;
+        }
+        int common = 0;
+        while (common < Math.min(old.size(), current.size()) - first
+                && old.get(old.size() - 1 - common).equals(current.get(current.size() - 1 - common))) {
+            common++;
+        }
+        boolean truncated = Math.max(old.size(), current.size()) - common - first > MAX_LINES;
+        var patch = DiffUtils.diff(
+                old.subList(first, Math.min(old.size() - common, first + MAX_LINES)),
+                current.subList(first, Math.min(current.size() - common, first + MAX_LINES)),
+                new MyersDiffWithLinearSpace<>());
+        var lines = new ArrayList<Line>();
+        int position = 0;
+        for (var delta : patch.getDeltas()) {
+            int start = first + delta.getSource().getPosition();
+            addUnchanged(lines, old.subList(position, start), lines.isEmpty() ? 0 : CONTEXT, CONTEXT);
+            // The algorithm may report a replacement as an insertion and then a deletion.
+            int added = lines.size();
+            while (added > 0 && lines.get(added - 1).change() == Change.ADDED) {
+                added--;
+            }
+            add(lines.subList(added, added), Change.REMOVED, delta.getSource().getLines());
+            add(lines, Change.ADDED, delta.getTarget().getLines());
+            position = start + delta.getSource().size();
+        }
+        if (!lines.isEmpty() && !truncated) {
+            addUnchanged(lines, old.subList(position, old.size()), CONTEXT, 0);
+        }
+        return new LineDiff(lines, truncated);
+    }
+
+    /// Splits at line feeds, and splits long lines again so that a change in one does not show all of it.
+    private static List<String> split(String text) {
+        var lines = new ArrayList<String>();
+        for (var line : text.isEmpty() ? new String[0] : text.split("\n", -1)) {
+            int start = 0;
+            do {
+                lines.add(line.substring(start, Math.min(line.length(), start + MAX_LINE_CHARS)));
+                start += MAX_LINE_CHARS;
+            } while (start < line.length());
+        }
+        return lines;
+    }
+
+    private static void addUnchanged(List<Line> lines, List<String> same, int head, int tail) {
+        int skipped = same.size() - head - tail;
+        if (skipped <= 1) {
+            add(lines, Change.SAME, same);
+            return;
+        }
+        add(lines, Change.SAME, same.subList(0, head));
+        lines.add(new Line(Change.SKIPPED, skipped + " unchanged lines"));
+        add(lines, Change.SAME, same.subList(head + skipped, same.size()));
+    }
+
+    private static void add(List<Line> lines, Change change, List<String> texts) {
+        texts.forEach(text -> lines.add(new Line(change, text)));
+    }
+}

@@ -1,0 +1,68 @@
+// The Access view: users, roles and permissions.
+import { h } from "preact";
+import { useResource } from "../api.js";
+import { a, code, div, p, span, td, tr } from "../dom.js";
+import { number } from "../format.js";
+import { link } from "../route.js";
+import { badge, card, dataTable, loaded, pageHeader, QueryField } from "../widgets.js";
+
+/** @typedef {{access: string, scope: "KEY" | "PREFIX" | "FROM" | "RANGE" | "ALL", key: string, end: string}} Grant */
+/** @typedef {{name: string, roles: string[]}} User */
+/** @typedef {{name: string, grants: Grant[]}} Role */
+/** @typedef {{enabled: boolean | null, users: User[], userCount: number, roles: Role[], roleCount: number}} Listing */
+
+/** @type {Record<string, string | undefined>} */
+const ACCESS = { READ: "Read", WRITE: "Write" };
+
+/** @param {Grant} grant */
+function grantLine({ access, scope, key, end }) {
+  const keys = {
+    ALL: ["All keys"],
+    KEY: ["Key ", a({ href: link("keys", { key }) }, code("key", key))],
+    PREFIX: ["Prefix ", a({ href: link("keys", { prefix: key }) }, code("key", key))],
+    FROM: ["From ", code("key", key)],
+    RANGE: ["From ", code("key", key), " to before ", code("key", end)],
+  };
+  return div("grant", badge(access === "READ" ? "" : "warn", ACCESS[access] ?? "Read and write"), span("", keys[scope]));
+}
+
+/** @param {Role} role */
+function roleRow({ name, grants }) {
+  const permissions = name === "root" ? badge("bad", "Everything") : grants.length ? grants.map(grantLine) : span("muted", "None");
+  return tr({ key: name }, td("strong name", name), td("fill", permissions));
+}
+
+/** @param {User} user */
+function userRow({ name, roles }) {
+  return tr({ key: name }, td("strong name", name), td("fill", roles.length ? roles.map((role) => badge("accent", role)) : span("muted", "None")));
+}
+
+/**
+ * @param {string} title
+ * @param {string[]} columns
+ * @param {import("../dom.js").Children[]} rows
+ * @param {number} total
+ */
+function listing(title, columns, rows, total) {
+  const note = total > rows.length ? `The first ${rows.length} of ${number(total)}; search for others` : number(total);
+  return card(title, span("muted small", note), total ? dataTable(columns, rows) : p("card-note", `No ${title.toLowerCase()}.`));
+}
+
+/** @param {import("../route.js").ViewProps} props */
+export function AccessView({ query }) {
+  /** @type {import("../api.js").Resource<Listing>} */
+  const access = useResource("access", { name: query.get("name") });
+  const enabled = access.data?.enabled ?? null;
+  /** @param {Listing} data */
+  const show = ({ users, userCount, roles, roleCount }) =>
+    div("columns", listing("Users", ["User", "Roles"], users.map(userRow), userCount), listing("Roles", ["Role", "Permissions"], roles.map(roleRow), roleCount));
+  return [
+    pageHeader(
+      "Access",
+      h(QueryField, { name: "name", query, placeholder: "Search by name" }),
+      div("grow"),
+      enabled !== null && (enabled ? badge("good", "Authentication is enabled") : badge("warn", "Authentication is disabled")),
+    ),
+    loaded(access, show, "Listing users and roles needs the root role."),
+  ];
+}

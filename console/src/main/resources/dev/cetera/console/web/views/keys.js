@@ -1,0 +1,44 @@
+// The Keys view: the tree beside the selected key, now or as of an earlier revision.
+import { h } from "preact";
+import { useState } from "preact/hooks";
+import { a, button, div, section, span } from "../dom.js";
+import { folderOf } from "../format.js";
+import { linkWith } from "../route.js";
+import { action, icon, notice, pageHeader, QueryField, useDialog } from "../widgets.js";
+import { KeyDetail } from "./detail.js";
+import { DeletePrefix, NewKey } from "./editing.js";
+import { Tree } from "./tree.js";
+
+/** @param {import("../route.js").ViewProps} props */
+export function KeysView({ query, settings }) {
+  const [generation, setGeneration] = useState(0);
+  const [openDialog, showDialog] = useDialog();
+  const onDone = () => setGeneration((previous) => previous + 1);
+  const prefix = query.get("prefix") ?? "";
+  const selected = query.get("key");
+  const revision = query.get("revision");
+  const writable = settings.allowWrites && !revision;
+  return [
+    pageHeader(
+      "Keys",
+      h(QueryField, { name: "prefix", query, placeholder: "Search by prefix" }),
+      h(QueryField, { name: "revision", query, placeholder: "As of revision", numeric: true, clears: "to" }),
+      button({ class: "button", title: "Refresh", "aria-label": "Refresh", onClick: onDone }, icon("refresh")),
+      div("grow"),
+      writable && prefix && action("Delete prefix", () => showDialog(DeletePrefix, { prefix, onDone }), "destructive"),
+      writable && action("New key", () => showDialog(NewKey, { prefix: selected ? folderOf(selected) : prefix, onDone }), "primary"),
+    ),
+    revision && div("banner accent", icon("leases"), span("grow", `The store as of revision ${revision}.`), a({ href: linkWith({ revision: null }) }, "Back to now")),
+    div(
+      "split",
+      section("card", h(Tree, { prefix, context: { revision, selected, generation } })),
+      section(
+        "card detail",
+        selected
+          ? h(KeyDetail, { key: selected, name: selected, query, writable, generation, onDone })
+          : notice("keys", "No key selected", "Choose a key in the tree, or press / to search by prefix."),
+      ),
+    ),
+    openDialog,
+  ];
+}

@@ -1,0 +1,38 @@
+package dev.cetera.console.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import org.junit.jupiter.api.Test;
+
+class MetricsSampleTest {
+    private static MetricsSample sample(long millis, int requests, int fast, int all) {
+        var text = """
+                # TYPE grpc_server_started_total counter
+                grpc_server_started_total{grpc_method="Put"} %d
+                grpc_server_started_total{grpc_method="Range"} 5
+                etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"} %d
+                etcd_disk_wal_fsync_duration_seconds_bucket{le="0.002"} %d
+                etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} %d
+                etcd_server_quota_backend_bytes 2.147483648e+09
+                unrelated NaN
+                """.formatted(requests, fast, all, all);
+        return new MetricsSample(millis, text.lines().iterator());
+    }
+
+    @Test
+    void ratesAndQuantilesCoverTheIntervalAlone() {
+        var later = sample(2000, 130, 1050, 1100);
+        var rates = later.since(sample(0, 100, 1000, 1000));
+        assertThat(rates.requestsPerSecond()).isEqualTo(15);
+        assertThat(rates.fsyncSeconds()).isCloseTo(0.00198, within(1e-9));
+        assertThat(rates.latencySeconds()).isNull();
+        assertThat(later.quota()).isEqualTo(2L << 30);
+    }
+
+    @Test
+    void aRestartLeavesAGap() {
+        assertThat(sample(2000, 1, 1, 1).since(sample(0, 100, 9, 9)))
+                .isEqualTo(new MetricsSample.Rates(null, null, null));
+    }
+}

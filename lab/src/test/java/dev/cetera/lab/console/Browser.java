@@ -1,0 +1,177 @@
+package dev.cetera.lab.console;
+
+import com.sun.security.auth.module.UnixSystem;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.testkit.Await;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.logging.Level;
+import java.util.stream.Stream;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.remote.RemoteWebDriver;
+
+/// The headless Chromium of the PATH. Every step waits until the page allows it; one that does not succeed leaves a
+/// screenshot. Confined to the test's thread.
+final class Browser implements AutoCloseable {
+    private final Path directory;
+    private final ChromeDriverService service;
+    private final RemoteWebDriver driver;
+
+    Browser(Path directory) throws IOException {
+        this.directory = directory;
+        var options = new ChromeOptions().setBinary(onPath("chromium"));
+        options.addArguments(
+                "--headless",
+                "--disable-gpu",
+                "--disable-quic",
+                "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
+                "--disable-dev-shm-usage",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--window-size=1400,1200",
+                "--user-data-dir=" + directory.resolve("chromium"));
+        if (new UnixSystem().getUid() == 0) {
+            options.addArguments("--no-sandbox");
+        }
+        options.setCapability(ChromeOptions.LOGGING_PREFS, Map.of(LogType.BROWSER, Level.SEVERE.getName()));
+        service = new ChromeDriverService.Builder()
+                .usingDriverExecutable(onPath("chromedriver"))
+                .withTimeout(Cluster.PATIENCE)
+                .build();
+        service.start();
+        try {
+            driver = new RemoteWebDriver(service.getUrl(), options, false);
+        } catch (RuntimeException e) {
+            service.close();
+            throw e;
+        }
+    }
+
+    private static File onPath(String program) {
+        return Stream.of(String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1))
+                .map(folder -> new File(folder, program))
+                .filter(File::canExecute)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(program + " is missing; bin/test --interop installs it"));
+    }
+
+    void open(String url) {
+        driver.get(url);
+    }
+
+    /// Goes to a place in the open console, as a bookmark does.
+    void go(String route) {
+        open(url().replaceFirst("#.*", "") + "#/" + route);
+    }
+
+    String url() {
+        return String.valueOf(driver.getCurrentUrl());
+    }
+
+    void reload() {
+        driver.navigate().refresh();
+    }
+
+    /// Clicks the button or link with this text: that of the open dialog, if there is one.
+    void click(String text) {
+        clickAt("(//dialog | //body[not(.//dialog)])//*[self::button or self::a][not(@disabled)][normalize-space()='"
+                + text + "' or span='" + text + "']");
+    }
+
+    /// Clicks the button that ends a dialog, and waits until that has closed.
+    void confirm(String text) {
+        click(text);
+        awaitCount("dialog", 0);
+    }
+
+    void clickAt(String xpath) {
+        await("click " + xpath, () -> {
+            driver.findElement(By.xpath(xpath)).click();
+            return true;
+        });
+    }
+
+    /// Replaces the content of a field.
+    void type(String selector, CharSequence... keys) {
+        await("type into " + selector, () -> {
+            var field = driver.findElement(By.cssSelector(selector));
+            field.sendKeys(Keys.chord(Keys.CONTROL, "a"));
+            field.sendKeys(keys);
+            return true;
+        });
+    }
+
+    /// Presses keys in whatever has the focus.
+    void press(CharSequence... keys) {
+        new Actions(driver).sendKeys(keys).perform();
+    }
+
+    /// Returns the text of all matching elements, with each run of white space as one space.
+    String text(String selector) {
+        return String.valueOf(driver.executeScript(
+                "return [...document.querySelectorAll(arguments[0])].map(e => e.innerText).join(' ').replace(/\\s+/g, ' ')",
+                selector));
+    }
+
+    void awaitText(String selector, String... parts) {
+        await(selector + " shows " + List.of(parts), () -> Stream.of(parts).allMatch(text(selector)::contains));
+    }
+
+    void awaitCount(String selector, int count) {
+        await(count + " of " + selector, () -> all(selector).size() == count);
+    }
+
+    List<WebElement> all(String selector) {
+        return driver.findElements(By.cssSelector(selector));
+    }
+
+    void scrollTo(String selector) {
+        driver.executeScript("document.querySelector(arguments[0])?.scrollIntoView()", selector);
+    }
+
+    /// Returns the script errors and policy violations since the last call. Failed requests are not among them.
+    List<String> errors() {
+        return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+                .map(LogEntry::getMessage)
+                .filter(message -> !message.matches("\\S+/api/\\S+ - Failed to load resource.*"))
+                .toList();
+    }
+
+    void await(String what, Callable<Boolean> condition) {
+        try {
+            Await.await(what, Cluster.PATIENCE, condition);
+        } catch (AssertionError e) {
+            try {
+                Files.write(directory.resolve("failure.png"), driver.getScreenshotAs(OutputType.BYTES));
+            } catch (IOException unsaved) {
+                e.addSuppressed(unsaved);
+            }
+            var page = text("body");
+            throw new AssertionError(
+                    e.getMessage() + "\npage: " + page.substring(0, Math.min(page.length(), 3000)) + "\n" + errors(),
+                    e);
+        }
+    }
+
+    @Override
+    public void close() {
+        try (service) {
+            driver.quit();
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.cetera.lab.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.cetera.client.Client;
+import dev.cetera.console.ConsoleOptions;
+import dev.cetera.console.ConsoleServer;
+import dev.cetera.lab.cluster.Cluster;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+
+/// A console in this JVM, and an HTTP client that has its token. Parameters are pairs of name and value.
+final class ConsoleApi implements AutoCloseable {
+    private final ConsoleServer server;
+    private final URI url;
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    ConsoleApi(Client client, boolean allowWrites) throws IOException {
+        server = ConsoleServer.start(client, new ConsoleOptions(0, allowWrites, Cluster.PATIENCE, null, List::of));
+        url = URI.create(server.url());
+    }
+
+    URI url() {
+        return url;
+    }
+
+    String authorization() {
+        return "Bearer " + url.getFragment().substring("token=".length());
+    }
+
+    /// Returns the last message of a successful read.
+    JsonObject read(String name, Object... parameters) throws IOException, InterruptedException {
+        var response = get(name, parameters);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return JsonParser.parseString(response.body().lines().toList().getLast())
+                .getAsJsonObject();
+    }
+
+    HttpResponse<String> get(String name, Object... parameters) throws IOException, InterruptedException {
+        return http.send(request(name + "?" + encode(parameters)).build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    Stream<String> stream(String name, Object... parameters) throws IOException, InterruptedException {
+        return http.send(request(name + "?" + encode(parameters)).build(), HttpResponse.BodyHandlers.ofLines())
+                .body();
+    }
+
+    /// Returns the HTTP status.
+    int change(String name, Object... parameters) throws IOException, InterruptedException {
+        var request = request(name).POST(HttpRequest.BodyPublishers.ofString(encode(parameters)));
+        return http.send(request.build(), HttpResponse.BodyHandlers.ofString()).statusCode();
+    }
+
+    /// Sends a request with exactly these headers, and returns the whole response.
+    String raw(String methodAndPath, String... headers) throws IOException {
+        try (var socket = new Socket(url.getHost(), url.getPort())) {
+            var head = new StringJoiner("\r\n", "", "\r\n\r\n").add(methodAndPath + " HTTP/1.0");
+            List.of(headers).forEach(head::add);
+            socket.getOutputStream().write(head.toString().getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+
+    private HttpRequest.Builder request(String target) {
+        return HttpRequest.newBuilder(url.resolve("/api/" + target))
+                .header("Authorization", authorization())
+                .timeout(Cluster.PATIENCE);
+    }
+
+    private static String encode(Object... parameters) {
+        var query = new StringJoiner("&");
+        for (int i = 0; i < parameters.length; i += 2) {
+            query.add(parameters[i] + "=" + URLEncoder.encode(parameters[i + 1].toString(), UTF_8));
+        }
+        return query.toString();
+    }
+
+    @Override
+    public void close() {
+        http.shutdownNow();
+        server.close();
+    }
+}

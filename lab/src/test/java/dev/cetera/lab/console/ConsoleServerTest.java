@@ -1,0 +1,274 @@
+package dev.cetera.lab.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import dev.cetera.client.Client;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.Op;
+import dev.cetera.client.PutOption;
+import dev.cetera.client.Txn;
+import dev.cetera.client.Value;
+import dev.cetera.config.Config;
+import dev.cetera.console.ConsoleServer;
+import dev.cetera.console.value.ByteText;
+import dev.cetera.embed.Cetera;
+import dev.cetera.testkit.Evidence;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.stream.Gatherers;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The console's guards and API, without a browser, against a member in this JVM.
+class ConsoleServerTest {
+    private static final String OK = "HTTP/1.1 200";
+    private static final String FORBIDDEN = "HTTP/1.1 403";
+
+    @RegisterExtension
+    static final Evidence EVIDENCE = new Evidence();
+
+    private static Client client;
+    private static ConsoleApi readOnly;
+    private static ConsoleApi writable;
+    private static String host;
+    private static String token;
+
+    @BeforeAll
+    static void start() throws Exception {
+        var config = Config.ofFlags(
+                "--data-dir=" + EVIDENCE.directory().resolve("data"),
+                "--max-txn-ops=1000",
+                "--listen-peer-urls=http://127.0.0.1:0",
+                "--listen-client-urls=http://127.0.0.1:0",
+                "--advertise-client-urls=http://127.0.0.1:0");
+        var member = EVIDENCE.closing(Cetera.start(config, Throwable::printStackTrace));
+        member.awaitServing(60_000);
+        client = EVIDENCE.closing(Client.builder()
+                .endpoints("http://127.0.0.1:"
+                        + member.clientAddresses().getFirst().getPort())
+                .maxReceiveBytes(ConsoleServer.MAX_RECEIVE_BYTES / 8)
+                .connect());
+        readOnly = EVIDENCE.closing(new ConsoleApi(client, false));
+        writable = EVIDENCE.closing(new ConsoleApi(client, true));
+        host = "Host: " + readOnly.url().getAuthority();
+        token = "Authorization: " + readOnly.authorization();
+    }
+
+    private static long put(String key, String value) {
+        return client.kv().put(key, value).header().revision();
+    }
+
+    private static Value valueOf(String key) {
+        return client.kv().get(key).first().orElseThrow().value();
+    }
+
+    @Test
+    void theApiNeedsTheTokenOfThisConsole() throws Exception {
+        assertThat(readOnly.url().getHost()).isEqualTo("127.0.0.1");
+        assertThat(readOnly.raw("GET /api/settings", host, token)).startsWith(OK);
+        assertThat(readOnly.raw("GET /api/settings", host)).startsWith("HTTP/1.1 401");
+        assertThat(readOnly.raw("GET /api/settings", host, "Authorization: " + writable.authorization()))
+                .startsWith("HTTP/1.1 401");
+    }
+
+    @Test
+    void otherHostsAndOriginsAreRefused() throws Exception {
+        for (var request : List.of("GET /", "GET /api/settings")) {
+            assertThat(readOnly.raw(request, token)).startsWith(FORBIDDEN);
+            assertThat(readOnly.raw(request, token, "Host: 127.0.0.1.example.com"))
+                    .startsWith(FORBIDDEN);
+            for (var origin : List.of(
+                    "http://example.com", "null", "http://" + writable.url().getAuthority())) {
+                assertThat(readOnly.raw(request, token, host, "Origin: " + origin))
+                        .startsWith(FORBIDDEN);
+            }
+            assertThat(readOnly.raw(request, token, "Host: localhost:8000", "Origin: http://localhost:8000"))
+                    .startsWith(OK);
+        }
+    }
+
+    @Test
+    void onlyThePagesOwnFilesAreServedUnderAStrictPolicy() throws Exception {
+        assertThat(readOnly.raw("GET /", host))
+                .contains("default-src 'none'", "frame-ancestors 'none'", "require-trusted-types-for", "nosniff")
+                .doesNotContain("unsafe-", readOnly.url().getFragment());
+        assertThat(readOnly.raw("GET /lib/preact/dist/preact.module.js", host)).startsWith(OK);
+        for (var path : List.of("/views/../main.js", "/%2e%2e/web/main.js", "/../Assets.class", "/missing.js")) {
+            assertThat(readOnly.raw("GET " + path, host)).startsWith("HTTP/1.1 404");
+        }
+    }
+
+    @Test
+    void aReadOnlyConsoleRefusesEveryChange() throws Exception {
+        long revision = put("read-only", "kept");
+        Object[] parameters = {"key", "read-only", "prefix", "read", "value", "", "modRevision", revision};
+        for (var name : List.of("put", "delete", "delete-prefix", "compact", "move-leader", "defragment", "disarm")) {
+            assertThat(readOnly.change(name, parameters)).as(name).isEqualTo(403);
+            assertThat(writable.get(name, parameters).statusCode()).as(name).isEqualTo(400);
+        }
+        assertThat(valueOf("read-only").string()).isEqualTo("kept");
+    }
+
+    @Test
+    void changesCompareRevisionsAndKeepTheLease() throws Exception {
+        long lease = client.lease().grant(Duration.ofHours(1)).id();
+        long stale = put("swap/a", "1");
+        long current = client.kv()
+                .put(Key.of("swap/a"), Value.of("2"), PutOption.DEFAULTS.withLease(lease))
+                .header()
+                .revision();
+        assertThat(writable.change("put", "key", "swap/a", "value", "x", "modRevision", stale))
+                .isEqualTo(409);
+        assertThat(writable.change("put", "key", "swap/a", "value", "x", "modRevision", 0))
+                .isEqualTo(409);
+        assertThat(writable.change("delete", "key", "swap/a", "modRevision", stale))
+                .isEqualTo(409);
+        assertThat(writable.change("delete-prefix", "prefix", "swap/", "revision", stale))
+                .isEqualTo(409);
+        assertThat(writable.change("put", "key", "swap/a", "format", "HEX", "value", "00 ff", "modRevision", current))
+                .isEqualTo(200);
+        assertThat(valueOf("swap/a").bytes()).containsExactly(0, 0xff);
+        assertThat(client.kv().get("swap/a").first().orElseThrow().lease()).isEqualTo(lease);
+    }
+
+    @Test
+    void badInputIsRefused() throws Exception {
+        assertThat(writable.change("put", "key", "bad", "value", "x")).isEqualTo(400);
+        assertThat(writable.change("put", "key", "bad", "modRevision", 0)).isEqualTo(400);
+        assertThat(writable.change("put", "key", "bad", "format", "HEX", "value", "zz", "modRevision", 0))
+                .isEqualTo(400);
+        assertThat(writable.change("put", "key", "bad", "value", "x".repeat(8 << 20), "modRevision", 0))
+                .isEqualTo(413);
+        assertThat(writable.change("delete-prefix", "prefix", "", "revision", 1L << 40))
+                .isEqualTo(400);
+        assertThat(writable.change("disarm", "member", 0, "kind", "NONE")).isEqualTo(400);
+        assertThat(readOnly.get("tree", "revision", -1).statusCode()).isEqualTo(400);
+        assertThat(readOnly.get("value", "key", "bad").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void aSecretIsSentOnlyWhenItIsRevealed() throws Exception {
+        var key = "/registry/secrets/default/login";
+        try (var updates = readOnly.stream("watch", "prefix", "/registry/")) {
+            long first = put(key, "hunter1");
+            put(key, "hunter2");
+            put("/registry/configmaps/default/last", "public");
+            assertThat(updates.takeWhile(line -> !line.contains("\"error\""))
+                            .peek(line -> assertThat(line).doesNotContain("hunter"))
+                            .anyMatch(line -> line.contains("\"preview\":\"public\"")))
+                    .isTrue();
+            for (var name : List.of("value", "source", "history", "diff", "tree", "space")) {
+                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", first)
+                                .body())
+                        .doesNotContain("hunter");
+            }
+            for (var name : List.of("value", "source", "diff")) {
+                assertThat(readOnly.get(name, "key", key, "from", first, "reveal", true)
+                                .body())
+                        .contains("hunter2");
+            }
+        }
+    }
+
+    @Test
+    void theWatchCountsEveryChangeButSendsOnlyTheLatest() throws Exception {
+        try (var updates = readOnly.stream("watch", "prefix", "burst/")) {
+            var puts = new Op[900];
+            for (int i = 0; i < puts.length; i++) {
+                puts[i] = Op.put("burst/" + (i < 600 ? "hot/" : "cold/") + i, "");
+            }
+            client.kv().commit(Txn.of(puts));
+            var update = updates.map(line -> JsonParser.parseString(line).getAsJsonObject())
+                    .filter(each -> each.get("total").getAsInt() == puts.length)
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(update.getAsJsonArray("changes")).hasSize(100);
+            assertThat(update.get("busiest").toString())
+                    .isEqualTo(
+                            "[{\"prefix\":\"burst/hot/\",\"changes\":600},{\"prefix\":\"burst/cold/\",\"changes\":300}]");
+        }
+    }
+
+    @Test
+    void theHistoryIsPagedAndADiffShowsWhiteSpace() throws Exception {
+        long before = 0;
+        for (int i = 0; i < 29; i++) {
+            before = put("history", "{}");
+        }
+        put("history", "{ }");
+        var page = readOnly.read("history", "key", "history");
+        assertThat(page.getAsJsonArray("versions")).hasSize(25);
+        assertThat(page.get("end").getAsString()).isEqualTo("MORE");
+        var rest = readOnly.read("history", "key", "history", "revision", before - 24);
+        assertThat(rest.getAsJsonArray("versions")).hasSize(5);
+        assertThat(rest.get("end").getAsString()).isEqualTo("CREATED");
+        assertThat(readOnly.get("diff", "key", "history", "from", before).body())
+                .contains("{\"change\":\"ADDED\",\"text\":\"{ }\"}");
+    }
+
+    /// There are enough keys for the console to narrow its ranges.
+    @Test
+    void theTreeAndTheScanSeeEveryKeyOnce() throws Exception {
+        var random = new Random(1);
+        byte[] alphabet = {0, '.', '/', '0', 'a', (byte) 0xff};
+        var keys = new TreeSet<Key>();
+        while (keys.size() < 25_000) {
+            var name = new byte[random.nextInt(8)];
+            for (int i = 0; i < name.length; i++) {
+                name[i] = alphabet[random.nextInt(alphabet.length)];
+            }
+            keys.add(Key.of("tree/").plus(Key.of(name)));
+        }
+        keys.stream()
+                .map(key -> Op.put(key, Value.of("v")))
+                .gather(Gatherers.windowFixed(1000))
+                .forEach(puts -> client.kv().commit(Txn.of(puts.toArray(Op[]::new))));
+        var expected = new LinkedHashMap<String, Long>();
+        for (var key : keys) {
+            var text = ByteText.of(key);
+            int slash = text.indexOf('/', "tree/".length());
+            expected.merge(slash < 0 ? text : text.substring(0, slash + 1), slash < 0 ? 0L : 1L, Long::sum);
+        }
+
+        var listed = new ArrayList<String>();
+        JsonElement next = JsonParser.parseString("''");
+        while (!next.isJsonNull()) {
+            var page = readOnly.read("tree", "prefix", "tree/", "from", next.getAsString());
+            assertThat(page.getAsJsonArray("entries")).hasSizeLessThan(400);
+            page.getAsJsonArray("entries").asList().stream()
+                    .map(JsonElement::getAsJsonObject)
+                    .forEach(entry -> listed.add(entry.get("key").getAsString() + " " + entry.get("keys")));
+            next = page.get("next");
+        }
+        assertThat(listed)
+                .isEqualTo(expected.entrySet().stream()
+                        .map(entry -> entry.getKey() + " " + entry.getValue())
+                        .toList());
+
+        var usage = readOnly.read("space", "prefix", "tree/").getAsJsonObject("usage");
+        assertThat(usage.get("keys").getAsInt()).isEqualTo(keys.size());
+        assertThat(usage.get("bytes").getAsInt())
+                .isEqualTo(keys.stream().mapToInt(key -> key.length() + 1).sum());
+    }
+
+    @Test
+    void theScanRecoversFromAResponseThatIsTooLarge() throws Exception {
+        for (int i = 0; i < 4; i++) {
+            put("large/" + i, "x".repeat(1_500_000));
+        }
+        var usage = readOnly.read("space", "prefix", "large/").getAsJsonObject("usage");
+        assertThat(usage.get("bytes").getAsInt()).isEqualTo(4 * 1_500_007);
+        assertThat(readOnly.get("value", "key", "large/0").body())
+                .hasSizeLessThan(70_000)
+                .contains("\"truncated\":true");
+        client.kv().delete(KeyRange.prefix("large/"));
+    }
+}
