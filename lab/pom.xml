@@ -39,7 +39,6 @@
       <groupId>dev.cetera</groupId>
       <artifactId>cetera-ctl</artifactId>
       <version>${project.version}</version>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>

@@ -2,6 +2,7 @@ package dev.cetera.lab;
 
 import dev.cetera.lab.campaign.CampaignCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
+import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
 import dev.cetera.lab.load.Footprint;
 import dev.cetera.lab.load.Idle;
@@ -21,6 +22,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         version = "Cetera lab 0.1.0",
         subcommands = {
+            BackupLag.class,
             Bench.class,
             CampaignCommand.class,
             Footprint.class,

@@ -24,7 +24,8 @@ class ImportsTest {
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
             client.ordering junit spring
             console.value console.service console
-            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.migrate ctl.session ctl.doctor
+            ctl.print ctl.line ctl.rpc ctl.check ctl.snapshot ctl.backup ctl.backup.record
+            ctl.migrate ctl.session ctl.doctor
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory discovery

@@ -16,6 +16,7 @@ import dev.cetera.ctl.command.kv.LeaseCommands;
 import dev.cetera.ctl.command.kv.MirrorCommand;
 import dev.cetera.ctl.command.kv.TxnCommand;
 import dev.cetera.ctl.command.kv.WatchCommand;
+import dev.cetera.ctl.command.storage.BackupCommands;
 import dev.cetera.ctl.command.storage.DefragCommand;
 import dev.cetera.ctl.command.storage.MigrateCommand;
 import dev.cetera.ctl.command.storage.SnapshotCommands;
@@ -53,6 +54,7 @@ public final class Commands {
                     LeaseCommands.LEASE,
                     MemberCommands.MEMBER,
                     SnapshotCommands.SNAPSHOT,
+                    BackupCommands.BACKUP,
                     MirrorCommand.MAKE_MIRROR,
                     MigrateCommand.MIGRATE,
                     LockCommand.LOCK,

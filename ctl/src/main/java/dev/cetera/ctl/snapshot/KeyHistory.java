@@ -24,7 +24,8 @@ import java.util.zip.CRC32C;
 public final class KeyHistory {
     private KeyHistory() {}
 
-    private interface Rows {
+    /// Receives the rows of the key bucket in revision order.
+    public interface Rows {
         void accept(byte[] revisionKey, byte[] value) throws IOException;
     }
 
@@ -40,8 +41,7 @@ public final class KeyHistory {
     /// @param revision the revision to hash up to; 0 for the latest
     public static Outcome<KvHash> hash(Disk disk, Path file, long revision) throws IOException {
         try (var tx = Bolt.view(disk, file)) {
-            long compacted =
-                    Math.max(compaction(tx, MetaKey.SCHEDULED_COMPACTION), compaction(tx, MetaKey.FINISHED_COMPACTION));
+            long compacted = compactRevision(tx);
             var newest = new AtomicLong(Math.max(1, compacted));
             scan(tx, file, Long.MAX_VALUE, (key, _) -> newest.accumulateAndGet(Revision.mainOf(key), Math::max));
             if (revision > newest.get()) {
@@ -84,7 +84,8 @@ public final class KeyHistory {
         return live;
     }
 
-    private static void scan(ReadTx tx, Path file, long upTo, Rows rows) throws IOException {
+    /// Reports the rows up to a revision.
+    public static void scan(ReadTx tx, Path file, long upTo, Rows rows) throws IOException {
         var bucket = tx.bucket(Bucket.KEY.bytes());
         if (bucket == null) {
             return;
@@ -100,6 +101,26 @@ public final class KeyHistory {
             }
             rows.accept(key, cursor.value());
         }
+    }
+
+    /// Returns the revision that a member would have after starting on the file.
+    public static long revision(ReadTx tx) throws IOException {
+        // A compaction may have removed the newest rows.
+        long revision = Math.max(1, compactRevision(tx));
+        var bucket = tx.bucket(Bucket.KEY.bytes());
+        var cursor = bucket == null ? null : bucket.cursor();
+        if (cursor == null || !cursor.last()) {
+            return revision;
+        }
+        if (!Revision.isKey(cursor.key())) {
+            throw new CorruptionException(tx.path(), -1, "invalid revision in bucket key");
+        }
+        return Math.max(revision, Revision.mainOf(cursor.key()));
+    }
+
+    /// Returns the revision of the last compaction, finished or not; -1 for none.
+    public static long compactRevision(ReadTx tx) throws IOException {
+        return Math.max(compaction(tx, MetaKey.SCHEDULED_COMPACTION), compaction(tx, MetaKey.FINISHED_COMPACTION));
     }
 
     /// Returns -1 if there was no such compaction.

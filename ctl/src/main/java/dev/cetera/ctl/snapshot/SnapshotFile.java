@@ -1,7 +1,11 @@
 package dev.cetera.ctl.snapshot;
 
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -105,14 +109,42 @@ public final class SnapshotFile {
     }
 
     private static byte[] hash(RandomAccessFile file) throws IOException {
-        try {
-            var digest = MessageDigest.getInstance("SHA-256");
-            var chunk = new byte[CHUNK];
-            file.seek(0);
-            for (int read = file.read(chunk); read >= 0; read = file.read(chunk)) {
-                digest.update(chunk, 0, read);
+        var digest = sha256();
+        var chunk = new byte[CHUNK];
+        file.seek(0);
+        for (int read = file.read(chunk); read >= 0; read = file.read(chunk)) {
+            digest.update(chunk, 0, read);
+        }
+        return digest.digest();
+    }
+
+    /// Checks a file in place.
+    ///
+    /// @throws CorruptionException if its hash is missing or wrong
+    public static void check(Disk disk, Path path) throws IOException {
+        try (var file = disk.open(path, OpenMode.READ)) {
+            long size = file.size();
+            if (!hasHash(size)) {
+                throw new CorruptionException(path, -1, "truncated snapshot");
             }
-            return digest.digest();
+            long length = size - HASH_BYTES;
+            var digest = sha256();
+            var chunk = ByteBuffer.allocate((int) Math.min(CHUNK, size));
+            for (long at = 0; at < length; at += CHUNK) {
+                var _ = file.read(chunk.clear().limit((int) Math.min(CHUNK, length - at)), at);
+                digest.update(chunk.flip());
+            }
+            var expected = new byte[HASH_BYTES];
+            var _ = file.read(ByteBuffer.wrap(expected), length);
+            if (!Arrays.equals(expected, digest.digest())) {
+                throw new CorruptionException(path, -1, "wrong checksum of a snapshot");
+            }
+        }
+    }
+
+    public static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e); // every Java has it
         }

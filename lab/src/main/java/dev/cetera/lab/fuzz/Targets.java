@@ -22,6 +22,7 @@ final class Targets {
         ALL.put("bolt", StateTargets::bolt);
         ALL.put("database", StateTargets::database);
         ALL.put("received-database", StateTargets::received);
+        ALL.put("backup-log", BackupTargets::segment);
         ALL.put("entries", StateTargets::entries);
         ALL.put("message", MessageTargets::message);
         ALL.put("message-stream", MessageTargets::messageStream);

@@ -33,6 +33,7 @@ final class FuzzTest {
             Map.entry("bolt", 600),
             Map.entry("database", 150),
             Map.entry("received-database", 250),
+            Map.entry("backup-log", 1_000),
             Map.entry("entries", 250),
             Map.entry("message", 8_000),
             Map.entry("message-stream", 2_500),

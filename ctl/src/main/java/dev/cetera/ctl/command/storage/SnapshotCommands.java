@@ -2,10 +2,6 @@ package dev.cetera.ctl.command.storage;
 
 import dev.cetera.client.EtcdException;
 import dev.cetera.client.Maintenance;
-import dev.cetera.cluster.BadClusterException;
-import dev.cetera.cluster.InitialCluster;
-import dev.cetera.cluster.Member;
-import dev.cetera.cluster.PeerUrls;
 import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.line.Flag;
 import dev.cetera.ctl.print.ProgressBar;
@@ -15,14 +11,11 @@ import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
 import dev.cetera.ctl.snapshot.KeyHistory;
-import dev.cetera.ctl.snapshot.Restore;
-import dev.cetera.ctl.snapshot.RestoreDirectories;
 import dev.cetera.ctl.snapshot.SnapshotFile;
 import dev.cetera.ctl.snapshot.SnapshotStatus;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
 import dev.cetera.golang.GoHumanize;
-import dev.cetera.golang.GoStrconv;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.version.Feature;
 import java.io.IOException;
@@ -32,9 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /// The `snapshot` commands, which save a member's snapshot, inspect it, and restore it as a member of a new cluster,
 /// and `hashkv`, which hashes the history in such a file.
@@ -52,34 +43,21 @@ public final class SnapshotCommands {
                             "restore <filename> [options]",
                             "Creates a member's data directory from a snapshot",
                             SnapshotCommands::restore,
-                            Flag.text("data-dir", "", "the member's data directory"),
-                            Flag.text("wal-dir", "", "the member's WAL directory; inside --data-dir if omitted"),
-                            Flag.text(
-                                    "initial-cluster",
-                                    "default=http://localhost:2380",
-                                    "members of the restored cluster, as name=peer-URL pairs"),
-                            Flag.text(
-                                    "initial-cluster-token",
-                                    "etcd-cluster",
-                                    "token that distinguishes the restored cluster from others"),
-                            Flag.text(
-                                    "initial-advertise-peer-urls",
-                                    "http://localhost:2380",
-                                    "URLs at which the other members reach this one"),
-                            Flag.text("name", "default", "this member's name in --initial-cluster"),
-                            Flag.number(
-                                    "bump-revision",
-                                    0,
-                                    "raise the latest revision by this much; requires --mark-compacted"),
-                            Flag.bool(
-                                    "mark-compacted",
-                                    false,
-                                    "mark the raised revision as compacted, so that clients reload their caches"),
-                            Flag.number("initial-memory-map-size", 0, "ignored; accepted for etcdutl's scripts"),
-                            Flag.bool(
-                                    "skip-hash-check",
-                                    false,
-                                    "do not verify the checksum; needed for a file copied from a data directory")),
+                            RestoreFlags.and(
+                                    Flag.number(
+                                            "bump-revision",
+                                            0,
+                                            "raise the latest revision by this much; requires --mark-compacted"),
+                                    Flag.bool(
+                                            "mark-compacted",
+                                            false,
+                                            "mark the raised revision as compacted, so that clients reload their caches"),
+                                    Flag.number(
+                                            "initial-memory-map-size", 0, "ignored; accepted for etcdutl's scripts"),
+                                    Flag.bool(
+                                            "skip-hash-check",
+                                            false,
+                                            "do not verify the checksum; needed for a file copied from a data directory"))),
                     Command.<Session>of(
                                     "status <filename>",
                                     "Shows the hash, revision, key count and size of a snapshot",
@@ -218,53 +196,11 @@ public final class SnapshotCommands {
         long bump = flags.number("bump-revision");
         session.needs(bump >= 0, "--bump-revision must not be negative");
         session.needs((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
-        var name = flags.text("name");
-        var resolved = founding(session, name);
-        var member = resolved.members().stream()
-                .filter(each -> each.name().equals(name))
-                .findFirst()
-                .map(Member::id)
-                .orElseThrow(() -> CommandException.badArguments(
-                        "couldn't find local name " + GoStrconv.quote(name) + " in the initial cluster configuration"));
-        var base = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
-        var wal = flags.text("wal-dir").isEmpty()
-                ? base.resolve("member").resolve("wal")
-                : Path.of(flags.text("wal-dir"));
-        if (!RestoreDirectories.isVacant(base)) {
-            var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
-            throw new CommandException(
-                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + problem);
-        }
-        if (!RestoreDirectories.isVacant(wal)) {
-            throw new CommandException(
-                    ExitCode.INVALID_INPUT, "wal-dir " + GoStrconv.quote(wal.toString()) + " exists");
-        }
-        try (var directories = new RestoreDirectories(Disk.real(), base, wal)) {
-            directories.create();
-            copy(session, Path.of(session.word(0)), directories.snap());
-            new Restore(Disk.real(), directories.snap(), directories.wal(), resolved, member, bump).run();
-            directories.publish();
-        }
-        for (var each : resolved.members()) {
-            session.log("etcdserver/membership: added member " + Long.toHexString(each.id()) + " ["
-                    + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(resolved.clusterId()));
-        }
-    }
-
-    private static InitialCluster.Resolved founding(Session session, String name) throws CommandException {
-        var flags = session.flags();
-        try {
-            var cluster = InitialCluster.parse(flags.text("initial-cluster"));
-            cluster.check(name);
-            var advertised = PeerUrls.parse(
-                    Arrays.asList(flags.text("initial-advertise-peer-urls").split(",", -1)));
-            cluster.checkAdvertised(name, advertised, UnaryOperator.identity());
-            return cluster.found(flags.text("initial-cluster-token"));
-        } catch (BadClusterException e) {
-            // Members say it so when they start; here nothing else is being set up.
-            throw CommandException.badArguments(
-                    String.valueOf(e.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
-        }
+        var destination = RestoreDestination.of(session);
+        destination.restore(snap -> {
+            copy(session, Path.of(session.word(0)), snap);
+            return new RestoreDestination.Backend(bump, "");
+        });
     }
 
     private static void copy(Session session, Path from, Path snap) throws CommandException, IOException {

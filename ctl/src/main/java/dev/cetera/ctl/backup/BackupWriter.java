@@ -1,0 +1,202 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.disk.LockKind;
+import dev.cetera.disk.OpenMode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Appends to the log of a backup directory, which it holds locked. A crash at any point leaves the log as of a commit,
+/// and the next writer continues there. After an exception it may only be closed. Confined to one thread.
+public final class BackupWriter implements Closeable {
+    /// A segment ends with the first commit that takes it to this size.
+    private static final long SEGMENT_BYTES = 64 << 20;
+
+    private final Disk disk;
+    private final Path directory;
+    private final DiskFile lock;
+    private @Nullable SegmentWriter segment;
+    private @Nullable Gap gap = Gap.NONE;
+    private int lastChain;
+    private long highestRevision;
+    private boolean rotationWanted;
+
+    private BackupWriter(Disk disk, Path directory, DiskFile lock) {
+        this.disk = disk;
+        this.directory = directory;
+        this.lock = lock;
+    }
+
+    /// Creates or opens a backup directory.
+    ///
+    /// @param warnings receives the damage that keeps the last chain from being continued
+    /// @throws BackupException if another writer has it open, or it has another format version
+    public static BackupWriter open(Disk disk, Path directory, Consumer<String> warnings) throws IOException {
+        createDurably(disk, directory.toAbsolutePath().normalize());
+        var writer = new BackupWriter(disk, directory, disk.open(directory.resolve(FileNames.LOCK), OpenMode.CREATE));
+        try {
+            if (!writer.lock.tryLock(LockKind.FLOCK)) {
+                throw new BackupException("another `backup run` is writing to " + directory);
+            }
+            writer.recover(warnings);
+            return writer;
+        } catch (IOException e) {
+            writer.close();
+            throw e;
+        }
+    }
+
+    private static void createDurably(Disk disk, Path directory) throws IOException {
+        var parent = directory.getParent();
+        if (parent != null && !disk.isDirectory(directory)) {
+            if (disk.exists(directory)) {
+                throw new BackupException(directory + " is not a directory");
+            }
+            createDurably(disk, parent);
+            disk.createDirectories(directory);
+            disk.syncDirectory(parent);
+        }
+    }
+
+    private void recover(Consumer<String> warnings) throws IOException {
+        var catalog = Catalog.read(disk, directory);
+        for (var name : List.of(FileNames.SEGMENT_IN_PROGRESS, FileNames.SNAPSHOT_IN_PROGRESS)) {
+            if (disk.exists(directory.resolve(name))) {
+                disk.delete(directory.resolve(name));
+            }
+        }
+        // A killed writer may have renamed a file without making that durable.
+        disk.syncDirectory(directory);
+        if (catalog.chains().isEmpty()) {
+            return;
+        }
+        var chain = catalog.chains().getLast();
+        lastChain = chain.number();
+        highestRevision = catalog.highestRevision();
+        try {
+            long from = chain.segments().isEmpty()
+                    ? chain.lastRevision()
+                    : chain.segments().getLast().baseRevision();
+            chain.read(disk, from, new LogVisitor() {});
+        } catch (DamagedLogException e) {
+            warnings.accept(String.valueOf(e.getMessage()));
+            gap = Gap.DAMAGED_LOG;
+            return;
+        }
+        var last = chain.segments().getLast();
+        segment = SegmentWriter.resume(disk, last.path(), Objects.requireNonNull(last.header()));
+        gap = null;
+    }
+
+    /// Returns why [#startChain] must be called next, or null if the log can be continued.
+    public @Nullable Gap gap() {
+        return gap;
+    }
+
+    /// Ends the current chain at its last commit.
+    public void endChain(Gap why) throws IOException {
+        gap = why;
+        closeSegment();
+    }
+
+    /// Starts a chain whose log follows `start`.
+    public void startChain(long clusterId, Position start) throws IOException {
+        var header = new SegmentHeader(
+                lastChain + 1,
+                Objects.requireNonNull(gap),
+                clusterId,
+                start.revision(),
+                SegmentHeader.BYTES,
+                false,
+                withHighest(start));
+        segment = SegmentWriter.create(disk, directory, header);
+        lastChain++;
+        gap = null;
+    }
+
+    /// Returns the state of the current chain as of the last commit.
+    public SegmentHeader committed() {
+        return segment().header();
+    }
+
+    /// Adds a change to the next revision.
+    ///
+    /// @param row its value in the backend's key bucket
+    public void change(boolean delete, byte[] row) throws IOException {
+        segment().change(delete, row);
+    }
+
+    /// Ends the next revision; see [LogVisitor#endOfRevision].
+    public void endRevision(long receivedMillis, long completeMillis) throws IOException {
+        segment().endRevision(receivedMillis, completeMillis);
+    }
+
+    public void lease(long id, long ttlSeconds) throws IOException {
+        segment().lease(id, ttlSeconds);
+    }
+
+    public void hash(RecordedHash hash) throws IOException {
+        segment().hash(hash);
+    }
+
+    /// Starts a new segment at the next commit, so that retention can delete the current one separately.
+    public void rotateSoon() {
+        rotationWanted = true;
+    }
+
+    public boolean hasUncommitted() {
+        return segment().hasUncommitted();
+    }
+
+    /// Makes all records durable. Must not be called within a revision.
+    public void commit(Position position) throws IOException {
+        var end = withHighest(position);
+        var current = segment();
+        current.commit(end, false);
+        var header = current.header();
+        if ((rotationWanted || header.length() >= SEGMENT_BYTES) && end.revision() > header.baseRevision()) {
+            var next = new SegmentHeader(
+                    header.chain(), header.gap(), header.clusterId(), end.revision(), SegmentHeader.BYTES, false, end);
+            segment = SegmentWriter.create(disk, directory, next);
+            try (current) {
+                current.commit(end, true);
+            }
+        }
+        rotationWanted = false;
+    }
+
+    /// Drops all records since the last commit.
+    public void rollBack() throws IOException {
+        segment().rollBack();
+    }
+
+    private Position withHighest(Position at) {
+        highestRevision = Math.max(highestRevision, Math.max(at.revision(), at.highestRevision()));
+        return new Position(at.revision(), at.liveKeys(), at.digest(), at.completeMillis(), highestRevision);
+    }
+
+    private SegmentWriter segment() {
+        return Objects.requireNonNull(segment, "no chain is open");
+    }
+
+    private void closeSegment() throws IOException {
+        var open = segment;
+        segment = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (lock) {
+            closeSegment();
+        }
+    }
+}

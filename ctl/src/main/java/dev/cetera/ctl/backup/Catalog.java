@@ -1,0 +1,96 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.Disk;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.TreeSet;
+
+/// The contents of a backup directory, from its file names and segment headers. Reading it takes no lock and is safe
+/// while a recorder runs. Immutable.
+///
+/// @param chains oldest first
+public record Catalog(Path directory, List<Chain> chains) {
+    public Catalog {
+        chains = List.copyOf(chains);
+    }
+
+    /// Reads a directory.
+    ///
+    /// @throws BackupException if a segment has another format version
+    public static Catalog read(Disk disk, Path directory) throws IOException {
+        var numbers = new TreeSet<Integer>();
+        var snapshots = new HashMap<Integer, List<BaseSnapshot>>();
+        var segments = new HashMap<Integer, List<Segment>>();
+        for (var name : disk.list(directory)) {
+            var parts = FileNames.PATTERN.matcher(name);
+            if (!parts.matches()) {
+                continue;
+            }
+            int chain = Integer.parseInt(parts.group(1));
+            long revision = Long.parseLong(parts.group(2));
+            var path = directory.resolve(name);
+            try {
+                if (parts.group(3) == null) {
+                    var segment = Segment.open(disk, path, chain, revision);
+                    segments.computeIfAbsent(chain, _ -> new ArrayList<>()).add(segment);
+                } else {
+                    var time = FileNames.TIME.parse(parts.group(3), Instant::from);
+                    var snapshot = new BaseSnapshot(path, chain, revision, time);
+                    snapshots.computeIfAbsent(chain, _ -> new ArrayList<>()).add(snapshot);
+                }
+                numbers.add(chain);
+            } catch (NoSuchFileException | DateTimeParseException _) {
+                // Retention has just deleted it, or the name only resembles a snapshot's.
+            }
+        }
+        var chains = new ArrayList<Chain>();
+        for (int number : numbers) {
+            var log = segments.computeIfAbsent(number, _ -> new ArrayList<>());
+            addNewSegments(disk, directory, number, log);
+            chains.add(new Chain(directory, number, snapshots.getOrDefault(number, List.of()), log));
+        }
+        return new Catalog(directory, chains);
+    }
+
+    /// Adds the segments that a running recorder created after the directory was listed.
+    private static void addNewSegments(Disk disk, Path directory, int chain, List<Segment> log) throws IOException {
+        while (!log.isEmpty()) {
+            var last = log.getLast();
+            var header = last.header();
+            var next = directory.resolve(FileNames.segment(chain, last.lastRevision()));
+            if (header == null || !header.continued() || next.equals(last.path()) || !disk.exists(next)) {
+                return;
+            }
+            log.add(Segment.open(disk, next, chain, last.lastRevision()));
+        }
+    }
+
+    /// Returns the chains that have a snapshot.
+    ///
+    /// @throws BackupException if there is none
+    public List<Chain> restorable() throws BackupException {
+        var found = chains.stream().filter(each -> !each.snapshots().isEmpty()).toList();
+        if (found.isEmpty()) {
+            throw new BackupException(directory
+                    + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
+        }
+        return found;
+    }
+
+    /// Returns the highest revision that any recorded cluster is known to have reached.
+    public long highestRevision() {
+        long highest = 0;
+        for (var chain : chains) {
+            long reported =
+                    chain.header().map(header -> header.end().highestRevision()).orElse(0L);
+            highest = Math.max(highest, Math.max(reported, chain.lastRevision()));
+        }
+        return highest;
+    }
+}

@@ -1,0 +1,18 @@
+package dev.cetera.ctl.backup;
+
+/// Signals that a log cannot be read beyond a revision, because a segment is damaged, truncated or missing.
+public final class DamagedLogException extends BackupException {
+    private static final long serialVersionUID = 1;
+
+    private final long lastGoodRevision;
+
+    /// @param problem names the file
+    DamagedLogException(String problem, long lastGoodRevision) {
+        super(problem + "; the last good revision is " + lastGoodRevision);
+        this.lastGoodRevision = lastGoodRevision;
+    }
+
+    public long lastGoodRevision() {
+        return lastGoodRevision;
+    }
+}

@@ -1,0 +1,30 @@
+package dev.cetera.ctl.backup;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/// The names in a backup directory. They sort by chain, and then by revision. Other names are never touched.
+final class FileNames {
+    static final String LOCK = "backup.lock";
+    static final String SEGMENT_IN_PROGRESS = "backup-segment.part";
+    static final String SNAPSHOT_IN_PROGRESS = "backup-snapshot.part";
+
+    /// Chain and revision; only snapshots have the third group, their time. Revisions stay below 2^62.
+    static final Pattern PATTERN = Pattern.compile("(\\d{8})-([0-3]\\d{18})(?:\\.log|-(\\d{8}T\\d{6}\\.\\d{3}Z)\\.db)");
+
+    static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private FileNames() {}
+
+    static String segment(int chain, long baseRevision) {
+        return String.format(Locale.ROOT, "%08d-%019d.log", chain, baseRevision);
+    }
+
+    static String snapshot(int chain, long revision, Instant time) {
+        return String.format(Locale.ROOT, "%08d-%019d-%s.db", chain, revision, TIME.format(time));
+    }
+}

@@ -1,0 +1,67 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.disk.OpenMode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+
+/// A snapshot that is being downloaded into a backup directory. It gets its name only when it is complete, checked and
+/// durable; closing before that deletes it. One may exist at a time, while a [BackupWriter] holds the directory.
+/// Confined to one thread.
+public final class IncomingSnapshot implements Closeable {
+    /// Syncing as it grows keeps one long sync from delaying the commits of the log.
+    private static final long SYNC_BYTES = 8 << 20;
+
+    private final Disk disk;
+    private final Path directory;
+    private final Path temporary;
+    private final DiskFile file;
+    private long length;
+    private long synced;
+    private long revision;
+
+    public IncomingSnapshot(Disk disk, Path directory) throws IOException {
+        this.disk = disk;
+        this.directory = directory;
+        this.temporary = directory.resolve(FileNames.SNAPSHOT_IN_PROGRESS);
+        this.file = disk.open(temporary, OpenMode.CREATE_NEW);
+    }
+
+    public void write(ByteBuffer bytes) throws IOException {
+        int count = bytes.remaining();
+        file.write(bytes, length);
+        length += count;
+        if (length - synced >= SYNC_BYTES) {
+            file.sync();
+            synced = length;
+        }
+    }
+
+    /// Makes it durable, checks it, and returns its revision.
+    public long finish() throws IOException {
+        file.sync();
+        revision = BaseSnapshot.checkedRevision(disk, temporary);
+        return revision;
+    }
+
+    /// Adds the finished snapshot to a chain, whose log must be committed up to its revision.
+    public BaseSnapshot publish(int chain, Instant time) throws IOException {
+        var path = directory.resolve(FileNames.snapshot(chain, revision, time));
+        disk.rename(temporary, path);
+        disk.syncDirectory(directory);
+        return new BaseSnapshot(path, chain, revision, time);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (file) {
+            if (disk.exists(temporary)) {
+                disk.delete(temporary);
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.api.leasepb.Lease;
+import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.BoltOptions;
+import dev.cetera.ctl.snapshot.SnapshotFile;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.lease.LeaseRow;
+import dev.cetera.schema.Bucket;
+import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.MetaKey;
+import dev.cetera.schema.Revision;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+
+/// Builds the backend of a [RestorePoint]: a copy of a snapshot, with the logged changes and the leases that their keys
+/// need. The same files give the same contents, so members can be restored separately. Confined to one thread.
+public final class Replay {
+    /// A lease's TTL is looked up after its first put was received, so its record can follow the restored revision.
+    private static final long LEASE_LOOKAHEAD_MILLIS = 60_000;
+
+    /// How to restore.
+    ///
+    /// @param keepHistory whether to keep superseded rows; otherwise the backend is compacted at its revision
+    /// @param unknownTtlSeconds the TTL for a lease whose own was not recorded
+    public record Options(boolean keepHistory, long unknownTtlSeconds) {}
+
+    /// What was restored.
+    ///
+    /// @param addedLeases leases granted after the snapshot
+    /// @param unknownTtls those among them whose TTL was not recorded
+    /// @param fingerprint differs between restores that produce different contents
+    public record Result(BaseSnapshot base, long keys, long addedLeases, long unknownTtls, String fingerprint) {}
+
+    private final Disk disk;
+    private final RestorePoint point;
+    private final BaseSnapshot base;
+    private final Options options;
+    private final CRC32C contents = new CRC32C();
+    private long keys;
+    private long addedLeases;
+    private long unknownTtls;
+
+    private Replay(Disk disk, RestorePoint point, BaseSnapshot base, Options options) {
+        this.disk = disk;
+        this.point = point;
+        this.base = base;
+        this.options = options;
+    }
+
+    /// Writes the backend to `file`, which must not exist. After an exception the caller deletes it.
+    ///
+    /// @param warnings receives the damage of snapshots that were passed over for an older one
+    /// @throws BackupException if damage keeps the revision from being restored
+    public static Result to(Disk disk, RestorePoint point, Path file, Options options, Consumer<String> warnings)
+            throws IOException {
+        var base = intactBase(disk, point, warnings);
+        try {
+            SnapshotFile.copy(base.path(), file, SnapshotFile.Checks.HASH, _ -> {});
+        } catch (SnapshotFile.MissingHashException | SnapshotFile.WrongHashException e) {
+            throw new CorruptionException(file, -1, "the copy of " + base.path() + " is damaged: " + e.getMessage());
+        }
+        return new Replay(disk, point, base, options).apply(file);
+    }
+
+    private static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings)
+            throws IOException {
+        for (var base : point.bases()) {
+            try {
+                base.check(disk);
+                return base;
+            } catch (CorruptionException e) {
+                warnings.accept(String.valueOf(e.getMessage()));
+            }
+        }
+        throw new BackupException(
+                "chain " + point.chain().number() + " has no intact snapshot up to revision " + point.revision());
+    }
+
+    private Result apply(Path file) throws IOException {
+        var scratch = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        try (var history = new History(disk, point.chain(), base, scratch);
+                var ttls = new ScratchTable(scratch);
+                var bolt = Bolt.open(disk, file, BoltOptions.DEFAULTS);
+                var backend = new BatchWriter(bolt)) {
+            history.advanceTo(point.revision());
+            readTtls(ttls);
+            clearLeaseCheckpoints(backend);
+            history.scan(point.revision(), row -> apply(row, history.isLive(row), ttls, backend));
+            if (!options.keepHistory) {
+                var revision = Revision.putKey(point.revision(), 0);
+                backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), revision);
+                backend.put(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), revision);
+            }
+            backend.commit();
+        }
+        var fingerprint = base.path().getFileName() + "/" + point.revision() + "/" + contents.getValue();
+        return new Result(base, keys, addedLeases, unknownTtls, fingerprint);
+    }
+
+    private void apply(History.Row row, boolean live, ScratchTable ttls, BatchWriter backend) throws IOException {
+        boolean kept = live || options.keepHistory;
+        boolean logged = row.revision() > base.revision();
+        if (kept && logged) {
+            backend.put(Bucket.KEY, row.revisionKey(), row.value());
+        } else if (!kept && !logged) {
+            backend.delete(Bucket.KEY, row.revisionKey());
+        }
+        // An empty row holds the revision of an earlier restore, and is no key.
+        if (!live || row.value().length == 0) {
+            return;
+        }
+        keys++;
+        contents.update(row.value());
+        long lease = KeyValue.of(row.value()).lease();
+        if (lease != 0 && !backend.contains(Bucket.LEASE, LeaseRow.key(lease))) {
+            addLease(lease, ttls.get(LeaseRow.key(lease)), backend);
+        }
+    }
+
+    private void addLease(long id, long recordedTtl, BatchWriter backend) throws IOException {
+        var lease = Lease.newBuilder()
+                .setID(id)
+                .setTTL(recordedTtl > 0 ? recordedTtl : options.unknownTtlSeconds)
+                .build()
+                .toByteArray();
+        backend.put(Bucket.LEASE, LeaseRow.key(id), lease);
+        contents.update(lease);
+        addedLeases++;
+        unknownTtls += recordedTtl > 0 ? 0 : 1;
+    }
+
+    /// A checkpoint in the snapshot would shorten a lease that was renewed afterwards.
+    private void clearLeaseCheckpoints(BatchWriter backend) throws IOException {
+        try (var tx = Bolt.view(disk, base.path())) {
+            var leases = tx.bucket(Bucket.LEASE.bytes());
+            if (leases == null) {
+                return;
+            }
+            var cursor = leases.cursor();
+            for (boolean more = cursor.first(); more; more = cursor.next()) {
+                var lease = Lease.parseFrom(cursor.value());
+                if (lease.getRemainingTTL() != 0) {
+                    var cleared = lease.toBuilder().clearRemainingTTL().build();
+                    backend.put(Bucket.LEASE, cursor.key(), cleared.toByteArray());
+                }
+            }
+        }
+    }
+
+    private void readTtls(ScratchTable ttls) throws IOException {
+        var visitor = new LogVisitor() {
+            long lastMillis = base.time().toEpochMilli();
+            boolean beyond;
+
+            @Override
+            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
+                beyond = revision > point.revision();
+                if (!beyond) {
+                    lastMillis = receivedMillis;
+                }
+                return receivedMillis - lastMillis <= LEASE_LOOKAHEAD_MILLIS;
+            }
+
+            @Override
+            public void lease(long id, long ttlSeconds) throws IOException {
+                var key = LeaseRow.key(id);
+                if (ttlSeconds > 0 && !(beyond && ttls.get(key) != 0)) {
+                    ttls.put(key, ttlSeconds);
+                }
+            }
+        };
+        try {
+            point.chain().read(disk, base.revision(), visitor);
+        } catch (DamagedLogException e) {
+            if (e.lastGoodRevision() < point.revision()) {
+                throw e;
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.Disk;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// A revision of a chain to restore. Immutable.
+///
+/// @param bases the snapshots that it can be replayed from, best first
+/// @param completeAt for a point chosen by time: changes made after this instant may be missing; null if none is
+public record RestorePoint(
+        Chain chain,
+        long revision,
+        List<BaseSnapshot> bases,
+        @Nullable Instant completeAt) {
+    /// A time is refused if the changes of a longer period before it may be missing.
+    private static final Duration MAX_UNCERTAINTY = Duration.ofSeconds(10);
+
+    /// Finds the chain that has a revision.
+    ///
+    /// @param chains those to choose from, each with a snapshot
+    /// @throws BackupException unless exactly one of them has the revision
+    public static RestorePoint atRevision(List<Chain> chains, long revision) throws BackupException {
+        var begun = chains.stream()
+                .filter(chain -> chain.snapshots().getFirst().revision() <= revision)
+                .toList();
+        var holding =
+                begun.stream().filter(chain -> revision <= chain.lastRevision()).toList();
+        if (holding.isEmpty()) {
+            // Reading such a chain names the damage and the last good revision.
+            holding = begun.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
+        }
+        if (holding.isEmpty()) {
+            throw new BackupException("revision " + revision + " is not in the backup, which has " + describe(chains));
+        }
+        if (holding.size() > 1) {
+            throw new BackupException("revision " + revision + " is in several histories: " + describe(holding)
+                    + "; choose one with --chain");
+        }
+        var chain = holding.getFirst();
+        var bases = chain.snapshots().reversed().stream()
+                .filter(snapshot -> snapshot.revision() <= revision)
+                .toList();
+        return new RestorePoint(chain, revision, bases, null);
+    }
+
+    /// Finds the last revision that the recorder had received at `time`. It never has a change made after that time.
+    ///
+    /// @param chains those to choose from, each with a snapshot
+    /// @throws BackupException if the recorder was not following the cluster then
+    public static RestorePoint atTime(Disk disk, List<Chain> chains, Instant time) throws IOException {
+        for (var chain : chains.reversed()) {
+            var bases = chain.snapshots().reversed().stream()
+                    .filter(snapshot -> !snapshot.time().isAfter(time))
+                    .toList();
+            if (!bases.isEmpty()) {
+                return atTime(disk, chain, bases, time);
+            }
+        }
+        throw new BackupException(time + " is before the oldest snapshot, of "
+                + chains.getFirst().snapshots().getFirst().time());
+    }
+
+    private static RestorePoint atTime(Disk disk, Chain chain, List<BaseSnapshot> bases, Instant time)
+            throws IOException {
+        var search = new LogVisitor() {
+            long found = bases.getFirst().revision();
+            long complete =
+                    chain.header().map(header -> header.end().completeMillis()).orElse(0L);
+
+            @Override
+            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
+                if (Instant.ofEpochMilli(receivedMillis).isAfter(time)) {
+                    complete = completeMillis;
+                    return false;
+                }
+                found = revision;
+                return true;
+            }
+        };
+        chain.read(disk, search.found, search);
+        var complete = Instant.ofEpochMilli(search.complete);
+        if (complete.plus(MAX_UNCERTAINTY).isBefore(time)) {
+            throw new BackupException("the revision at " + time + " is unknown, because the backup was last up to date"
+                    + " at " + complete + "; to restore what it had received, use --to-revision " + search.found);
+        }
+        return new RestorePoint(chain, search.found, bases, complete.isBefore(time) ? complete : null);
+    }
+
+    private static String describe(List<Chain> chains) {
+        return chains.stream()
+                .flatMap(chain -> chain.ranges().stream()
+                        .map(range ->
+                                range.firstRevision() + " to " + range.lastRevision() + " in chain " + chain.number()))
+                .collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,112 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.ctl.snapshot.SnapshotFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+
+/// A map from byte strings to non-zero numbers in a mapped, unlinked file, so that the heap does not grow with the
+/// number of keys. It uses linear probing, and identifies a key by 128 bits of its SHA-256. Confined to one thread.
+@SuppressWarnings("MustBeClosedChecker") // grow and close end the arena
+final class ScratchTable implements Closeable {
+    /// The two halves of the digest, and the value; 0 marks a free slot.
+    private static final int SLOT_LONGS = 3;
+
+    private static final long INITIAL_SLOTS = 1 << 10;
+
+    private final Path directory;
+    private final MessageDigest sha256 = SnapshotFile.sha256();
+    private Arena arena = Arena.ofConfined();
+    private MemorySegment table = MemorySegment.NULL;
+    private long slots;
+    private long size;
+
+    ScratchTable(Path directory) {
+        this.directory = directory;
+    }
+
+    void put(byte[] key, long value) throws IOException {
+        if (size * 2 >= slots) {
+            grow();
+        }
+        var digest = ByteBuffer.wrap(sha256.digest(key));
+        store(digest.getLong(), digest.getLong(), value);
+    }
+
+    /// Returns 0 for an absent key.
+    long get(byte[] key) {
+        if (size == 0) {
+            return 0;
+        }
+        var digest = ByteBuffer.wrap(sha256.digest(key));
+        return at(table, find(digest.getLong(), digest.getLong()) + 2);
+    }
+
+    private void store(long high, long low, long value) {
+        long index = find(high, low);
+        if (at(table, index + 2) == 0) {
+            size++;
+        }
+        table.setAtIndex(ValueLayout.JAVA_LONG, index, high);
+        table.setAtIndex(ValueLayout.JAVA_LONG, index + 1, low);
+        table.setAtIndex(ValueLayout.JAVA_LONG, index + 2, value);
+    }
+
+    /// Returns the index of the key's slot, or of the free slot where it belongs.
+    private long find(long high, long low) {
+        for (long slot = high & (slots - 1); ; slot = (slot + 1) & (slots - 1)) {
+            long index = slot * SLOT_LONGS;
+            if (at(table, index + 2) == 0 || (at(table, index) == high && at(table, index + 1) == low)) {
+                return index;
+            }
+        }
+    }
+
+    private static long at(MemorySegment segment, long index) {
+        return segment.getAtIndex(ValueLayout.JAVA_LONG, index);
+    }
+
+    private void grow() throws IOException {
+        var old = table;
+        long oldSlots = slots;
+        try (var _ = arena) {
+            arena = Arena.ofConfined();
+            slots = Math.max(INITIAL_SLOTS, slots * 2);
+            size = 0;
+            table = map(slots * SLOT_LONGS * Long.BYTES);
+            for (long index = 0; index < oldSlots * SLOT_LONGS; index += SLOT_LONGS) {
+                if (at(old, index + 2) != 0) {
+                    store(at(old, index), at(old, index + 1), at(old, index + 2));
+                }
+            }
+        }
+    }
+
+    private MemorySegment map(long bytes) throws IOException {
+        try (var file = FileChannel.open(
+                Files.createTempFile(directory, "ceteractl-", ".tmp"),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE)) {
+            // A full disk must fail here, and not as a fault in a store to a sparse mapping.
+            var zeros = ByteBuffer.allocate(1 << 16);
+            for (long written = 0; written < bytes; ) {
+                written += file.write(zeros.clear());
+            }
+            return file.map(FileChannel.MapMode.READ_WRITE, 0, bytes, arena);
+        }
+    }
+
+    @Override
+    public void close() {
+        arena.close();
+    }
+}

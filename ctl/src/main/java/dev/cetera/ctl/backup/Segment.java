@@ -1,0 +1,53 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// A log file, as of the moment when its header was read. Immutable.
+///
+/// @param baseRevision the revision before its first
+/// @param header null if it is damaged
+/// @param problem the damage that shows without reading the records; null for none
+public record Segment(
+        Path path,
+        long baseRevision,
+        @Nullable SegmentHeader header,
+        @Nullable String problem) {
+
+    static Segment open(Disk disk, Path path, int chain, long baseRevision) throws IOException {
+        try (var file = disk.open(path, OpenMode.READ)) {
+            var header = SegmentHeader.read(file);
+            if (header.chain() != chain || header.baseRevision() != baseRevision) {
+                throw new CorruptionException(path, -1, "the segment header belongs to another file name");
+            }
+            long size = file.size();
+            var problem = size < header.length() ? truncation(size, header) + " (" + path + ")" : null;
+            return new Segment(path, baseRevision, header, problem);
+        } catch (CorruptionException e) {
+            return new Segment(path, baseRevision, null, String.valueOf(e.getMessage()));
+        }
+    }
+
+    static String truncation(long size, SegmentHeader header) {
+        return "truncated to " + size + " of " + header.length() + " bytes";
+    }
+
+    /// Returns the last revision that it should hold, or the base revision if that is unknown.
+    long lastRevision() {
+        return header == null ? baseRevision : header.end().revision();
+    }
+
+    /// Reports the records that follow revision `after`; returns false if the visitor stopped the reading.
+    boolean read(Disk disk, long after, LogVisitor visitor) throws IOException {
+        if (header == null) {
+            throw new DamagedLogException(String.valueOf(problem), Math.max(after, baseRevision));
+        }
+        try (var file = disk.open(path, OpenMode.READ)) {
+            return new SegmentReader(file, header, after, visitor).read();
+        }
+    }
+}

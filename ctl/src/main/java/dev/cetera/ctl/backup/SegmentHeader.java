@@ -1,0 +1,135 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/// The start of a log segment: the format version, the segment's identity, and two copies of its commit record.
+///
+/// Only the commit record changes. It is written after the data that it covers is durable, one copy at a time. So all
+/// bytes below its length must be valid, and all bytes above are an unfinished write. Immutable.
+///
+/// @param gap why the chain began
+/// @param baseRevision the revision before the segment's first
+/// @param length the committed length of the file
+/// @param continued whether a later segment of the chain has been created
+public record SegmentHeader(
+        int chain, Gap gap, long clusterId, long baseRevision, long length, boolean continued, Position end) {
+    static final int FORMAT = 1;
+    static final int FIRST_COMMIT = 44;
+    static final int SECOND_COMMIT = 100;
+    static final int BYTES = 156;
+
+    /// `CETERABK` in ASCII.
+    private static final long MAGIC = 0x434554455241424bL;
+
+    private static final int IDENTITY = 16;
+    private static final int COMMIT_BYTES = SECOND_COMMIT - FIRST_COMMIT;
+    private static final int CONTINUED = 1;
+    private static final int HAS_DIGEST = 2;
+
+    SegmentHeader committed(long newLength, boolean nowContinued, Position newEnd) {
+        return new SegmentHeader(chain, gap, clusterId, baseRevision, newLength, nowContinued, newEnd);
+    }
+
+    ByteBuffer encode() {
+        var version = ByteBuffer.allocate(IDENTITY).putLong(MAGIC).putInt(FORMAT);
+        var identity = ByteBuffer.allocate(FIRST_COMMIT - IDENTITY)
+                .putInt(chain)
+                .putInt(gap.code())
+                .putLong(clusterId)
+                .putLong(baseRevision);
+        return ByteBuffer.allocate(BYTES)
+                .put(withChecksum(version))
+                .put(withChecksum(identity))
+                .put(encodeCommit())
+                .put(encodeCommit())
+                .flip();
+    }
+
+    ByteBuffer encodeCommit() {
+        var digest = end.digest();
+        return withChecksum(ByteBuffer.allocate(COMMIT_BYTES)
+                .putLong(length)
+                .putLong(end.revision())
+                .putLong(end.liveKeys())
+                .putLong(end.completeMillis())
+                .putLong(end.highestRevision())
+                .putInt(digest == null ? 0 : digest.all())
+                .putInt(digest == null ? 0 : digest.puts())
+                .putInt((continued ? CONTINUED : 0) | (digest == null ? 0 : HAS_DIGEST)));
+    }
+
+    /// @throws CorruptionException if the header is damaged
+    /// @throws BackupException if it has another format version
+    static SegmentHeader read(DiskFile file) throws IOException {
+        var version = section(file, 0, IDENTITY);
+        if (version == null || version.getLong() != MAGIC) {
+            throw new CorruptionException(file.path(), 0, "damaged segment header");
+        }
+        int format = version.getInt();
+        if (format != FORMAT) {
+            throw new BackupException(file.path() + " has backup format " + Integer.toUnsignedString(format)
+                    + ", and this version of ceteractl reads format " + FORMAT);
+        }
+        var identity = section(file, IDENTITY, FIRST_COMMIT - IDENTITY);
+        var commit = section(file, FIRST_COMMIT, COMMIT_BYTES);
+        if (commit == null) {
+            commit = section(file, SECOND_COMMIT, COMMIT_BYTES);
+        }
+        var header = identity == null || commit == null ? null : decode(identity, commit);
+        if (header == null) {
+            throw new CorruptionException(file.path(), IDENTITY, "damaged segment header");
+        }
+        return header;
+    }
+
+    /// Returns the offset of the copy of the commit record that [#read] does not use.
+    static int spareCommit(DiskFile file) throws IOException {
+        return section(file, FIRST_COMMIT, COMMIT_BYTES) == null ? FIRST_COMMIT : SECOND_COMMIT;
+    }
+
+    private static @Nullable SegmentHeader decode(ByteBuffer identity, ByteBuffer commit) {
+        int chain = identity.getInt();
+        int code = identity.getInt();
+        long clusterId = identity.getLong();
+        long base = identity.getLong();
+        long length = commit.getLong();
+        long revision = commit.getLong();
+        long liveKeys = commit.getLong();
+        long complete = commit.getLong();
+        long highest = commit.getLong();
+        var digest = new Position.Digest(commit.getInt(), commit.getInt());
+        int flags = commit.getInt();
+        var gap =
+                Arrays.stream(Gap.values()).filter(each -> each.code() == code).findAny();
+        if (gap.isEmpty() || length < BYTES || revision < base || highest < revision) {
+            return null;
+        }
+        var end = new Position(revision, liveKeys, (flags & HAS_DIGEST) == 0 ? null : digest, complete, highest);
+        return new SegmentHeader(chain, gap.get(), clusterId, base, length, (flags & CONTINUED) != 0, end);
+    }
+
+    /// Appends the checksum of the buffer's contents, and flips it.
+    static ByteBuffer withChecksum(ByteBuffer section) {
+        return section.putInt(checksum(section.slice(0, section.position()))).flip();
+    }
+
+    /// Reads bytes that end with their checksum; returns null if it is wrong or the file is too short.
+    static @Nullable ByteBuffer section(DiskFile file, long offset, int length) throws IOException {
+        var bytes = ByteBuffer.allocate(length);
+        int body = length - Integer.BYTES;
+        boolean valid = file.read(bytes, offset) == length && bytes.getInt(body) == checksum(bytes.slice(0, body));
+        return valid ? bytes.flip() : null;
+    }
+
+    static int checksum(ByteBuffer bytes) {
+        var crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
+    }
+}

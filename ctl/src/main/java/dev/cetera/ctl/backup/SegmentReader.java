@@ -1,0 +1,158 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.DiskFile;
+import dev.cetera.schema.KeyValue;
+import dev.cetera.schema.Revision;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.zip.InflaterInputStream;
+import java.util.zip.ZipException;
+
+/// Reads the committed records of one log segment, one block at a time, and checks their checksums and that revisions
+/// are consecutive and whole. Confined to one thread, and used once.
+final class SegmentReader {
+    private final DiskFile file;
+    private final SegmentHeader header;
+    private final long after;
+    private final LogVisitor visitor;
+    private long offset = SegmentHeader.BYTES;
+    /// The last whole revision.
+    private long revision;
+    /// The number of changes read of the next one.
+    private int sub;
+
+    /// @param after revisions up to this one are not reported, and blocks that hold only those are not read
+    SegmentReader(DiskFile file, SegmentHeader header, long after, LogVisitor visitor) {
+        this.file = file;
+        this.header = header;
+        this.after = after;
+        this.visitor = visitor;
+        this.revision = header.baseRevision();
+    }
+
+    /// Returns false if the visitor stopped the reading.
+    boolean read() throws IOException {
+        while (offset < header.length()) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException("interrupted");
+            }
+            if (!readBlock()) {
+                return false;
+            }
+        }
+        if (offset != header.length() || sub != 0 || revision != header.end().revision()) {
+            throw damaged("the records do not end at the committed revision");
+        }
+        return true;
+    }
+
+    private boolean readBlock() throws IOException {
+        requireBytes(Records.BLOCK_HEADER_BYTES);
+        var block = SegmentHeader.section(file, offset, Records.BLOCK_HEADER_BYTES);
+        if (block == null) {
+            throw damaged("wrong checksum of a block header");
+        }
+        int compressed = block.getInt();
+        int raw = block.getInt();
+        long last = block.getLong();
+        if (Math.min(compressed, raw) <= 0
+                || Math.max(compressed, raw) > Records.MAX_BLOCK_BYTES
+                || compressed > header.length() - offset - Records.BLOCK_HEADER_BYTES
+                || last < revision
+                || last > header.end().revision()) {
+            throw damaged("invalid block header");
+        }
+        if (last < after) {
+            revision = last;
+        } else if (!readRecords(inflate(compressed, raw, block.getInt()))) {
+            return false;
+        } else if (revision != last) {
+            throw damaged("a block does not end at its revision");
+        }
+        offset += Records.BLOCK_HEADER_BYTES + compressed;
+        return true;
+    }
+
+    private ByteBuffer inflate(int compressed, int raw, int checksum) throws IOException {
+        requireBytes(Records.BLOCK_HEADER_BYTES + compressed);
+        var data = new byte[compressed];
+        var _ = file.read(ByteBuffer.wrap(data), offset + Records.BLOCK_HEADER_BYTES);
+        if (SegmentHeader.checksum(ByteBuffer.wrap(data)) != checksum) {
+            throw damaged("wrong checksum of a block");
+        }
+        try (var in = new InflaterInputStream(new ByteArrayInputStream(data))) {
+            var records = in.readNBytes(raw);
+            if (records.length != raw || in.read() >= 0) {
+                throw damaged("wrong length of a block");
+            }
+            return ByteBuffer.wrap(records);
+        } catch (ZipException | EOFException e) {
+            throw damaged("invalid compressed data");
+        }
+    }
+
+    private boolean readRecords(ByteBuffer records) throws IOException {
+        try {
+            while (records.hasRemaining()) {
+                byte type = records.get();
+                switch (type) {
+                    case Records.PUT, Records.DELETE -> change(type == Records.DELETE, records);
+                    case Records.END_OF_REVISION -> {
+                        if (!endOfRevision(records.getLong(), records.getLong(), records.getLong())) {
+                            return false;
+                        }
+                    }
+                    case Records.LEASE -> visitor.lease(records.getLong(), records.getLong());
+                    case Records.HASH ->
+                        visitor.hash(new RecordedHash(records.getLong(), records.getLong(), records.getInt()));
+                    default -> throw damaged("unknown record type " + type);
+                }
+            }
+            return true;
+        } catch (BufferUnderflowException e) {
+            throw damaged("incomplete record");
+        }
+    }
+
+    private void change(boolean delete, ByteBuffer records) throws IOException {
+        int length = records.getInt();
+        if (length <= 0 || length > Math.min(records.remaining(), Records.MAX_ROW_BYTES) || sub > Revision.MAX_SUB) {
+            throw damaged("invalid length of a change");
+        }
+        var row = new byte[length];
+        records.get(row);
+        var keyValue = KeyValue.of(row);
+        if (!keyValue.isSound() || keyValue.modRevision() != (delete ? 0 : revision + 1)) {
+            throw damaged("invalid key-value record");
+        }
+        if (revision >= after) {
+            visitor.change(revision + 1, sub, delete, row);
+        }
+        sub++;
+    }
+
+    private boolean endOfRevision(long ended, long receivedMillis, long completeMillis) throws IOException {
+        if (ended != revision + 1 || ended > header.end().revision() || (sub == 0 && ended > after)) {
+            throw damaged("revision " + ended + " is empty or does not follow revision " + revision);
+        }
+        revision = ended;
+        sub = 0;
+        return ended <= after || visitor.endOfRevision(ended, receivedMillis, completeMillis);
+    }
+
+    private void requireBytes(int count) throws IOException {
+        if (count > file.size() - offset) {
+            throw damaged(Segment.truncation(file.size(), header));
+        }
+    }
+
+    private DamagedLogException damaged(String what) {
+        var problem = new CorruptionException(file.path(), offset, what).getMessage();
+        return new DamagedLogException(String.valueOf(problem), Math.max(after, revision));
+    }
+}

@@ -1,0 +1,170 @@
+package dev.cetera.ctl.backup;
+
+import dev.cetera.bolt.Bolt;
+import dev.cetera.ctl.snapshot.KeyHistory;
+import dev.cetera.disk.CorruptionException;
+import dev.cetera.disk.Disk;
+import dev.cetera.schema.Bucket;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.zip.CRC32C;
+
+/// Checks all files of a chain, then replays the log on each snapshot and compares the result with the hashes that
+/// members reported up to the next snapshot.
+///
+/// `HashKV` covers the rows above the member's compaction revision, and the live rows below it. A replay has more
+/// history than the member had, so it filters its rows by the compaction revision recorded with each hash. Confined to
+/// one thread.
+public final class Verification {
+    /// The outcome for one chain.
+    ///
+    /// @param skippedHashes hashes that no replay can reproduce; see [Verification#compare]
+    /// @param hashedRevision the highest revision whose hash matched; 0 for none
+    public record Result(
+            int chain,
+            int snapshots,
+            long revisions,
+            int matchedHashes,
+            int skippedHashes,
+            long hashedRevision,
+            List<String> problems) {}
+
+    private final Disk disk;
+    private final Chain chain;
+    private final Path scratch;
+    private final Set<String> problems = new LinkedHashSet<>();
+    private final Set<RecordedHash> hashes = new LinkedHashSet<>();
+    private final Set<RecordedHash> matched = new LinkedHashSet<>();
+    private final Set<RecordedHash> mismatched = new LinkedHashSet<>();
+    private long revisions;
+
+    private Verification(Disk disk, Chain chain, Path scratch) {
+        this.disk = disk;
+        this.chain = chain;
+        this.scratch = scratch;
+    }
+
+    /// Verifies a chain.
+    ///
+    /// @param chain one that has a snapshot
+    /// @param scratch a directory for temporary files
+    public static Result of(Disk disk, Chain chain, Path scratch) throws IOException {
+        return new Verification(disk, chain, scratch).run();
+    }
+
+    private Result run() throws IOException {
+        readLog();
+        var intact = intactSnapshots();
+        for (int i = 0; i < intact.size(); i++) {
+            replay(intact.get(i), i + 1 < intact.size() ? intact.get(i + 1).revision() : Long.MAX_VALUE);
+        }
+        matched.removeAll(mismatched);
+        return new Result(
+                chain.number(),
+                chain.snapshots().size(),
+                revisions,
+                matched.size(),
+                hashes.size() - matched.size() - mismatched.size(),
+                matched.stream().mapToLong(RecordedHash::revision).max().orElse(0),
+                List.copyOf(problems));
+    }
+
+    private void readLog() throws IOException {
+        long first = chain.snapshots().getFirst().revision();
+        var visitor = new LogVisitor() {
+            @Override
+            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
+                revisions++;
+                return true;
+            }
+
+            @Override
+            public void hash(RecordedHash hash) {
+                if (hash.revision() >= first && hash.revision() <= chain.lastRevision()) {
+                    hashes.add(hash);
+                }
+            }
+        };
+        for (var segment : chain.neededSegments()) {
+            try {
+                var _ = segment.read(disk, first, visitor);
+            } catch (DamagedLogException e) {
+                problems.add(e.getMessage());
+            }
+        }
+        chain.missingSegments().forEach(missing -> problems.add(missing.getMessage()));
+    }
+
+    private List<BaseSnapshot> intactSnapshots() throws IOException {
+        var intact = new ArrayList<BaseSnapshot>();
+        for (var snapshot : chain.snapshots()) {
+            try {
+                snapshot.check(disk);
+                try (var tx = Bolt.view(disk, snapshot.path())) {
+                    var wrong = tx.check();
+                    if (!wrong.isEmpty()) {
+                        throw new CorruptionException(snapshot.path(), -1, wrong.getFirst());
+                    }
+                }
+                intact.add(snapshot);
+            } catch (CorruptionException e) {
+                problems.add(e.getMessage());
+            }
+        }
+        return intact;
+    }
+
+    private void replay(BaseSnapshot base, long upTo) throws IOException {
+        var due = hashes.stream()
+                .filter(hash -> hash.revision() >= base.revision() && hash.revision() <= upTo)
+                .sorted(Comparator.comparingLong(RecordedHash::revision))
+                .toList();
+        try (var tx = Bolt.view(disk, base.path());
+                var history = new History(disk, chain, base, scratch)) {
+            long compacted = KeyHistory.compactRevision(tx);
+            for (var hash : due) {
+                compare(hash, history, base, compacted);
+            }
+        } catch (DamagedLogException | CorruptionException e) {
+            if (problems.isEmpty()) { // otherwise reading the log has reported it
+                problems.add(e.getMessage());
+            }
+        }
+    }
+
+    /// Skips a hash that covers rows which the snapshot had already lost to a compaction, and one of a compacted store
+    /// without keys, which differs between releases and with the progress of the compaction.
+    private void compare(RecordedHash hash, History history, BaseSnapshot base, long baseCompacted) throws IOException {
+        long compacted = Math.max(0, hash.compactRevision());
+        if (compacted < baseCompacted) {
+            return;
+        }
+        if (compacted > 0) {
+            history.advanceTo(hash.revision());
+            if (!history.hasLiveRows()) {
+                return;
+            }
+        }
+        var crc = new CRC32C();
+        crc.update(Bucket.KEY.bytes());
+        history.scan(hash.revision(), row -> {
+            if (row.revision() > compacted || history.isLive(row)) {
+                crc.update(row.revisionKey());
+                crc.update(row.value());
+            }
+        });
+        if ((int) crc.getValue() == hash.hash()) {
+            matched.add(hash);
+        } else {
+            mismatched.add(hash);
+            problems.add("the cluster's hash at revision " + hash.revision() + " was "
+                    + Integer.toUnsignedString(hash.hash()) + ", but the replay on " + base.path() + " gives "
+                    + crc.getValue());
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package dev.cetera.ctl.backup.record;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.BackupWriter;
+import dev.cetera.ctl.backup.IncomingSnapshot;
+import dev.cetera.ctl.backup.Retention;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.rpc.Target;
+import dev.cetera.disk.IoErrors;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// The slow work beside one watch: snapshots, hashes and retention on one thread, and lease lookups on another. All of
+/// it uses the watch's member and ends with the watch, so that nothing is added to a chain from another history. The
+/// threads pass their records to the recorder's thread, which alone calls the methods of this class.
+final class BackgroundTasks implements AutoCloseable {
+    private static final Duration TICK = Duration.ofMillis(50);
+    private static final Duration SNAPSHOT_STALL = Duration.ofSeconds(60);
+    private static final Duration RETENTION_INTERVAL = Duration.ofMinutes(1);
+    private static final long FIRST_RETRY_MILLIS = 1_000;
+    private static final long LONGEST_RETRY_MILLIS = 300_000;
+    private static final int QUEUED_RECORDS = 1024;
+
+    private interface LogRecord {
+        void appendTo(BackupWriter writer) throws IOException;
+    }
+
+    private interface Task {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private final RecorderSettings settings;
+    private final Target target;
+    private final MemberConnection member;
+    private final int chain;
+    private final LeaseLookups leases;
+    private final RecorderMetrics metrics;
+    private final BlockingQueue<LogRecord> records = new ArrayBlockingQueue<>(QUEUED_RECORDS);
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final List<Thread> threads;
+
+    // Confined to the maintenance thread. The times are those of System.nanoTime.
+    private long snapshotRetryAt = System.nanoTime();
+    private long snapshotRetryMillis = FIRST_RETRY_MILLIS;
+    private long hashedAt = System.nanoTime();
+    private long hashedRevision;
+    private long retainedAt = System.nanoTime();
+
+    BackgroundTasks(
+            RecorderSettings settings,
+            Target target,
+            MemberConnection member,
+            int chain,
+            LeaseLookups leases,
+            RecorderMetrics metrics) {
+        this.settings = settings;
+        this.target = target;
+        this.member = member;
+        this.chain = chain;
+        this.leases = leases;
+        this.metrics = metrics;
+        this.threads = List.of(thread("backup-maintenance", this::maintain), thread("backup-leases", this::lookUp));
+        threads.forEach(Thread::start);
+    }
+
+    private Thread thread(String name, Task task) {
+        return Thread.ofPlatform().name(name).daemon().unstarted(() -> {
+            try {
+                while (!Thread.currentThread().isInterrupted()) {
+                    task.run();
+                }
+            } catch (Throwable e) { // also the interrupt of close, after which it is not read
+                failure.compareAndSet(null, e);
+            }
+        });
+    }
+
+    /// Appends the records that are ready, or throws what has ended a thread.
+    void drainTo(BackupWriter writer) throws IOException {
+        switch (failure.get()) {
+            case null -> {}
+            case IOException e -> throw e;
+            case RuntimeException e -> throw e;
+            case Throwable e -> throw new IllegalStateException(e);
+        }
+        for (var record = records.poll(); record != null; record = records.poll()) {
+            record.appendTo(writer);
+        }
+    }
+
+    private void lookUp() throws InterruptedException {
+        long lease = leases.next();
+        try {
+            long ttl = member.grantedTtl(lease);
+            if (ttl > 0) {
+                records.put(writer -> writer.lease(lease, ttl));
+            }
+            leases.done(lease);
+        } catch (RpcException e) {
+            settings.warnings()
+                    .accept("cannot read the TTL of lease " + Long.toHexString(lease) + ": " + e.getMessage());
+            Thread.sleep(FIRST_RETRY_MILLIS);
+        }
+    }
+
+    private void maintain() throws IOException, InterruptedException {
+        long snapshotAge = System.currentTimeMillis() - metrics.snapshotMillis();
+        boolean snapshotDue = metrics.snapshotMillis() == 0
+                || Math.abs(snapshotAge) >= settings.snapshotInterval().toMillis();
+        boolean snapshotTaken = snapshotDue && System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
+        if (System.nanoTime() - hashedAt >= settings.hashInterval().toNanos() && metrics.revision() != hashedRevision) {
+            recordHash(metrics.revision());
+        }
+        if (snapshotTaken || System.nanoTime() - retainedAt >= RETENTION_INTERVAL.toNanos()) {
+            applyRetention(settings);
+            retainedAt = System.nanoTime();
+        }
+        Thread.sleep(TICK);
+    }
+
+    /// A failed snapshot, as on a full disk, leaves the log running.
+    private boolean trySnapshot() throws IOException, InterruptedException {
+        try {
+            takeSnapshot();
+            snapshotRetryMillis = FIRST_RETRY_MILLIS;
+            return true;
+        } catch (IOException | RpcException e) {
+            var problem = "cannot take a snapshot: " + (e instanceof IOException io ? IoErrors.of(io) : e.getMessage());
+            if (e instanceof RpcException && problem.endsWith("permission denied") && metrics.snapshotMillis() == 0) {
+                throw new BackupException(problem + "; the user needs the role root");
+            }
+            metrics.countSnapshotFailure();
+            settings.warnings().accept(problem);
+            snapshotRetryAt =
+                    System.nanoTime() + Duration.ofMillis(snapshotRetryMillis).toNanos();
+            snapshotRetryMillis = Math.min(2 * snapshotRetryMillis, LONGEST_RETRY_MILLIS);
+            return false;
+        }
+    }
+
+    private void takeSnapshot() throws IOException, InterruptedException {
+        leases.forgetRecorded();
+        long logged = metrics.revision();
+        try (var file = new IncomingSnapshot(settings.disk(), settings.directory())) {
+            download(file);
+            long revision = file.finish();
+            if (revision < logged) {
+                throw new BackupException("its revision " + revision + " is below the log's, " + logged);
+            }
+            while (metrics.revision() < revision) {
+                Thread.sleep(TICK);
+            }
+            var snapshot = file.publish(chain, Instant.ofEpochMilli(System.currentTimeMillis()));
+            metrics.snapshotTaken(snapshot.time().toEpochMilli());
+            settings.info().accept("saved the snapshot of revision " + revision + " as " + snapshot.path());
+            records.put(BackupWriter::rotateSoon);
+            recordHash(revision);
+        }
+    }
+
+    /// Uses its own connection, so that the watch's events do not queue behind the snapshot.
+    private void download(IncomingSnapshot file) throws IOException, InterruptedException {
+        try (var connection = new MemberConnection(target, settings.timeout());
+                var chunks = connection.snapshot()) {
+            for (var chunk = chunks.poll(SNAPSHOT_STALL); chunk != null; chunk = chunks.poll(SNAPSHOT_STALL)) {
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
+                file.write(chunk.message().getBlob().asReadOnlyByteBuffer());
+            }
+            if (!chunks.hasEnded()) {
+                throw new BackupException("no data for " + SNAPSHOT_STALL.toSeconds() + " s");
+            }
+        }
+    }
+
+    private void recordHash(long revision) throws InterruptedException {
+        if (settings.hashInterval().isZero()) {
+            return;
+        }
+        try {
+            var hash = member.hash(revision);
+            if (hash.isPresent()) {
+                records.put(writer -> writer.hash(hash.get()));
+            }
+        } catch (RpcException e) {
+            settings.warnings().accept("cannot record the hash of revision " + revision + ": " + e.getMessage());
+        }
+        hashedAt = System.nanoTime();
+        hashedRevision = revision;
+    }
+
+    static void applyRetention(RecorderSettings settings) {
+        if (settings.retention().isZero()) {
+            return;
+        }
+        var cutoff = Instant.now().minus(settings.retention());
+        try {
+            int deleted = Retention.apply(settings.disk(), settings.directory(), cutoff, settings.warnings());
+            if (deleted > 0) {
+                settings.info().accept("deleted " + deleted + " expired files");
+            }
+        } catch (IOException e) {
+            settings.warnings().accept("cannot delete expired files: " + IoErrors.of(e));
+        }
+    }
+
+    /// Returns when the threads have ended.
+    @Override
+    public void close() {
+        threads.forEach(Thread::interrupt);
+        try {
+            for (var thread : threads) {
+                thread.join();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

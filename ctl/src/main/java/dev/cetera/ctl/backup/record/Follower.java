@@ -1,0 +1,295 @@
+package dev.cetera.ctl.backup.record;
+
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.api.mvccpb.Event;
+import dev.cetera.api.mvccpb.KeyValue;
+import dev.cetera.ctl.backup.BackupWriter;
+import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.backup.Position;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Turns the responses of one watch into commits of the log. It commits only whole, consecutive revisions of the
+/// history that the chain began with, and ends the chain when it cannot.
+///
+/// The watch starts at the last logged revision, not after it, so that this revision can be compared with the log.
+///
+/// etcd before 3.4.34 and 3.5.16 drops the deletes of a revision when it compacts at that revision, and a watch that is
+/// behind gets the other changes as if they were all. So every commit first checks whether a compaction has passed the
+/// previous commit. If so, the number of keys must agree with the cluster's. Confined to one thread.
+final class Follower {
+    static final long COMMIT_INTERVAL_MILLIS = 200;
+
+    /// How often a commit records that an idle cluster is still at the same revision.
+    private static final long IDLE_COMMIT_MILLIS = 2_000;
+
+    private static final int MAX_PROBES = 1024;
+
+    /// Signals that the chain has ended, and the next follower starts a new one.
+    static final class GapException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        GapException(Gap gap) {
+            super(gap.text(), null, false, false);
+        }
+    }
+
+    /// The cluster's revision was at most `revision` at `millis`.
+    private record Probe(long millis, long revision) {}
+
+    private final RevisionReader member;
+    private final BackupWriter writer;
+    private final InstantSource clock;
+    private final RecorderMetrics metrics;
+    private final LongConsumer leases;
+    private final long clusterId;
+    private final Position.Digester digester = new Position.Digester();
+    /// The probes that the received revisions have not reached, oldest first.
+    private final ArrayDeque<Probe> probes = new ArrayDeque<>();
+
+    /// The last whole revision, which may not be committed yet.
+    private long revision;
+
+    private long liveKeys;
+    private Position.@Nullable Digest digest;
+    private long completeMillis;
+    private long clusterRevision;
+    /// The revision of which only some events have arrived; 0 for none.
+    private long openRevision;
+    /// Whether the watch may still repeat the revision at which it started.
+    private boolean overlapping = true;
+    /// Whether a compaction has passed the last commit, so that uncommitted revisions may lack deletes.
+    private boolean suspect;
+
+    private long checkedMillis;
+
+    private Follower(
+            RevisionReader member,
+            BackupWriter writer,
+            InstantSource clock,
+            RecorderMetrics metrics,
+            LongConsumer leases) {
+        this.member = member;
+        this.writer = writer;
+        this.clock = clock;
+        this.metrics = metrics;
+        this.leases = leases;
+        var committed = writer.committed();
+        this.clusterId = committed.clusterId();
+        this.revision = committed.end().revision();
+        this.liveKeys = committed.end().liveKeys();
+        this.digest = committed.end().digest();
+        this.completeMillis = committed.end().completeMillis();
+        metrics.committed(revision, completeMillis);
+    }
+
+    /// Continues the writer's chain if the cluster still has its last revision, and otherwise starts a new one.
+    ///
+    /// @param leases receives the lease ID of each put that has one
+    static Follower attach(
+            RevisionReader member,
+            BackupWriter writer,
+            InstantSource clock,
+            RecorderMetrics metrics,
+            LongConsumer leases)
+            throws IOException {
+        if (writer.gap() == null) {
+            var gap = gapSinceCommit(member, writer);
+            if (gap != null) {
+                writer.endChain(gap);
+            }
+        }
+        while (writer.gap() != null) {
+            long now = clock.millis();
+            var head = member.head();
+            var keys = member.countKeys(head.revision());
+            if (keys.isPresent()) {
+                writer.startChain(
+                        head.clusterId(), new Position(head.revision(), keys.getAsLong(), null, now, head.revision()));
+            }
+        }
+        return new Follower(member, writer, clock, metrics, leases);
+    }
+
+    private static @Nullable Gap gapSinceCommit(RevisionReader member, BackupWriter writer) {
+        var end = writer.committed().end();
+        var head = member.head();
+        if (head.clusterId() != writer.committed().clusterId()) {
+            return Gap.OTHER_CLUSTER;
+        }
+        if (head.revision() < end.revision()) {
+            return Gap.REVISION_DECREASED;
+        }
+        var keys = member.countKeys(end.revision());
+        if (keys.isEmpty()) {
+            return Gap.COMPACTED;
+        }
+        return keys.getAsLong() == end.liveKeys() ? null : Gap.OTHER_HISTORY;
+    }
+
+    /// Returns the last whole revision; at first, the one at which the watch must start.
+    long revision() {
+        return revision;
+    }
+
+    /// Whether it is waiting for events that the cluster is known to have.
+    boolean isBehind() {
+        return openRevision != 0 || clusterRevision > revision;
+    }
+
+    /// @param receivedMillis when the response arrived
+    /// @throws GapException if it does not continue the log
+    void accept(WatchResponse response, long receivedMillis) throws IOException {
+        require(response.getHeader().getClusterId() == clusterId, Gap.OTHER_CLUSTER);
+        observe(response.getHeader().getRevision());
+        for (var event : response.getEventsList()) {
+            long eventRevision = event.getKv().getModRevision();
+            if (openRevision != 0 && eventRevision != openRevision) {
+                endRevision(receivedMillis);
+            }
+            if (openRevision == 0) {
+                overlapping &= eventRevision == revision;
+                require(overlapping || eventRevision == revision + 1, Gap.MISSING_EVENTS);
+                openRevision = eventRevision;
+            }
+            add(event);
+        }
+        if (openRevision != 0 && response.getEventsCount() > 0 && !response.getFragment()) {
+            endRevision(receivedMillis);
+        }
+    }
+
+    private void add(Event event) throws IOException {
+        boolean delete = event.getType() == Event.EventType.DELETE;
+        var keyValue = event.getKv();
+        var row = (delete ? KeyValue.newBuilder().setKey(keyValue.getKey()).build() : keyValue).toByteArray();
+        digester.add(delete, row);
+        if (keyValue.getLease() != 0) {
+            leases.accept(keyValue.getLease());
+        }
+        if (!overlapping) {
+            writer.change(delete, row);
+            if (delete) {
+                liveKeys--;
+            } else if (keyValue.getVersion() == 1) {
+                liveKeys++;
+            }
+        }
+    }
+
+    private void endRevision(long receivedMillis) throws IOException {
+        var received = digester.finish();
+        if (overlapping) {
+            require(digest == null || digest.matches(received), Gap.OTHER_HISTORY);
+            digest = digest == null ? received : digest;
+            overlapping = false;
+        } else {
+            writer.endRevision(receivedMillis, completeMillis);
+            revision++;
+            digest = received;
+        }
+        openRevision = 0;
+        settleProbes();
+        commitIfDue();
+    }
+
+    /// Probes the cluster and commits, unless that was just done or a revision is open.
+    ///
+    /// @throws GapException if the received revisions are incomplete
+    void commitIfDue() throws IOException {
+        long now = clock.millis();
+        if (openRevision == 0 && Math.abs(now - checkedMillis) >= COMMIT_INTERVAL_MILLIS) {
+            check(now);
+            if (!suspect) {
+                commit();
+            }
+            checkedMillis = clock.millis();
+        }
+    }
+
+    private void check(long now) throws IOException {
+        var uncompacted = member.headUnlessCompacted(writer.committed().end().revision());
+        suspect = uncompacted.isEmpty();
+        var head = uncompacted.orElseGet(member::head);
+        require(head.clusterId() == clusterId, Gap.OTHER_CLUSTER);
+        require(head.revision() >= revision, Gap.REVISION_DECREASED);
+        observe(head.revision());
+        if (suspect) {
+            // If this revision is compacted too, either more events are in flight or the watch will be canceled.
+            var keys = member.countKeys(revision);
+            require(keys.orElse(liveKeys) == liveKeys, Gap.MISSING_EVENTS);
+            suspect = keys.isEmpty();
+        }
+        if (probes.size() < MAX_PROBES) {
+            probes.add(new Probe(now, head.revision()));
+        }
+        settleProbes();
+    }
+
+    private void observe(long reportedRevision) {
+        clusterRevision = Math.max(clusterRevision, reportedRevision);
+        metrics.clusterRevision(clusterRevision);
+    }
+
+    private void settleProbes() {
+        while (!probes.isEmpty() && probes.getFirst().revision <= revision) {
+            completeMillis = probes.removeFirst().millis;
+        }
+    }
+
+    private void commit() throws IOException {
+        var last = writer.committed().end();
+        if (writer.hasUncommitted()
+                || clusterRevision > last.highestRevision()
+                || Math.abs(completeMillis - last.completeMillis()) >= IDLE_COMMIT_MILLIS) {
+            writer.commit(position());
+        }
+        metrics.committed(revision, completeMillis);
+    }
+
+    private Position position() {
+        return new Position(revision, liveKeys, digest, completeMillis, clusterRevision);
+    }
+
+    /// Ends the following. Whole revisions are committed even if the member is gone, because they may be the last of a
+    /// lost cluster, unless a compaction is known to have passed them.
+    ///
+    /// @param reachable whether the member may still respond to a last check
+    void detach(boolean reachable) throws IOException {
+        if (writer.gap() != null) {
+            return;
+        }
+        try {
+            if (reachable && openRevision == 0) {
+                check(clock.millis());
+            }
+        } finally {
+            if (writer.gap() == null) {
+                if (openRevision == 0 && !suspect) {
+                    writer.commit(position());
+                } else {
+                    rollBack();
+                }
+            }
+        }
+    }
+
+    /// Drops the uncommitted revisions, but records how far the cluster got.
+    private void rollBack() throws IOException {
+        writer.rollBack();
+        var end = writer.committed().end();
+        writer.commit(
+                new Position(end.revision(), end.liveKeys(), end.digest(), end.completeMillis(), clusterRevision));
+    }
+
+    private void require(boolean condition, Gap otherwise) throws IOException {
+        if (!condition) {
+            rollBack();
+            writer.endChain(otherwise);
+            throw new GapException(otherwise);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package dev.cetera.ctl.backup.record;
+
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+
+/// The leases whose TTL is still to be recorded. Events name only a lease's ID, so each new one is looked up once. The
+/// queue outlives connections. Guarded by `this`.
+final class LeaseLookups {
+    /// For both sets. A lease that does not fit into the queue is tried again at its next put.
+    private static final int CAPACITY = 65_536;
+
+    private final SequencedSet<Long> pending = new LinkedHashSet<>();
+    private final SequencedSet<Long> recorded = new LinkedHashSet<>();
+
+    synchronized void seen(long lease) {
+        if (!recorded.contains(lease) && pending.size() < CAPACITY && pending.add(lease)) {
+            notifyAll();
+        }
+    }
+
+    /// Waits for a lease, which stays in the queue until it is [#done].
+    synchronized long next() throws InterruptedException {
+        while (pending.isEmpty()) {
+            wait();
+        }
+        return pending.getFirst();
+    }
+
+    synchronized void done(long lease) {
+        pending.remove(lease);
+        recorded.add(lease);
+        if (recorded.size() > CAPACITY) {
+            recorded.removeFirst();
+        }
+    }
+
+    /// Has every lease looked up again at its next put: records may have been dropped, and IDs can be reused.
+    synchronized void forgetRecorded() {
+        recorded.clear();
+    }
+}

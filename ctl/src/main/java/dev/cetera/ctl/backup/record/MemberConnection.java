@@ -1,0 +1,131 @@
+package dev.cetera.ctl.backup.record;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
+import dev.cetera.api.etcdserverpb.KVGrpc;
+import dev.cetera.api.etcdserverpb.LeaseGrpc;
+import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.SnapshotRequest;
+import dev.cetera.api.etcdserverpb.SnapshotResponse;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.client.transport.RetryPolicy;
+import dev.cetera.ctl.backup.RecordedHash;
+import dev.cetera.ctl.rpc.ResponseStream;
+import dev.cetera.ctl.rpc.Rpc;
+import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.ctl.rpc.Target;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
+/// The calls of a recorder to one member, over one connection. A call with an expired token logs in again. Calls throw
+/// [RpcException] when they fail. Thread-safe.
+final class MemberConnection implements RevisionReader, AutoCloseable {
+    /// As the key and the range end, it selects all keys.
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+    /// Added to the timeout of calls whose work grows with the data.
+    private static final Duration COUNT_TIME = Duration.ofSeconds(30);
+
+    private static final Duration HASH_TIME = Duration.ofMinutes(10);
+
+    private final Rpc rpc;
+    private final Duration timeout;
+
+    /// @param member a target with one endpoint
+    MemberConnection(Target member, Duration timeout) {
+        this.rpc = Rpc.to(member);
+        this.timeout = timeout;
+    }
+
+    @Override
+    public Head head() {
+        return head(range(RangeRequest.newBuilder(), timeout));
+    }
+
+    @Override
+    public Optional<Head> headUnlessCompacted(long revision) {
+        return unlessCompacted(() -> head(range(RangeRequest.newBuilder().setRevision(revision), timeout)));
+    }
+
+    @Override
+    public OptionalLong countKeys(long revision) {
+        var all = RangeRequest.newBuilder().setRangeEnd(ZERO).setRevision(revision);
+        return unlessCompacted(() -> range(all, timeout.plus(COUNT_TIME)))
+                .map(response -> OptionalLong.of(response.getCount()))
+                .orElseGet(OptionalLong::empty);
+    }
+
+    private RangeResponse range(RangeRequest.Builder request, Duration limit) {
+        return rpc.call(
+                KVGrpc.getRangeMethod(), request.setKey(ZERO).setCountOnly(true).build(), RetryPolicy.ALWAYS, limit);
+    }
+
+    private static Head head(RangeResponse response) {
+        return new Head(
+                response.getHeader().getClusterId(), response.getHeader().getRevision());
+    }
+
+    /// Watches all keys. The stream ends when the member loses its leader.
+    ResponseStream<WatchResponse> watch(long fromRevision) {
+        var create = WatchCreateRequest.newBuilder()
+                .setKey(ZERO)
+                .setRangeEnd(ZERO)
+                .setStartRevision(fromRevision)
+                .setFragment(true);
+        var request = WatchRequest.newBuilder().setCreateRequest(create).build();
+        return ResponseStream.open(rpc, WatchGrpc.getWatchMethod(), Map.of("hasleader", "true"), request);
+    }
+
+    ResponseStream<SnapshotResponse> snapshot() {
+        return ResponseStream.open(
+                rpc, MaintenanceGrpc.getSnapshotMethod(), Map.of(), SnapshotRequest.getDefaultInstance());
+    }
+
+    /// Returns nothing if the revision is compacted.
+    Optional<RecordedHash> hash(long revision) {
+        var request = HashKVRequest.newBuilder().setRevision(revision).build();
+        return unlessCompacted(() -> rpc.call(
+                        MaintenanceGrpc.getHashKVMethod(), request, RetryPolicy.ALWAYS, timeout.plus(HASH_TIME)))
+                .map(response -> new RecordedHash(revision, response.getCompactRevision(), response.getHash()));
+    }
+
+    /// Returns the TTL in seconds with which a lease was granted; 0 if it has ended.
+    long grantedTtl(long lease) {
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+        try {
+            return rpc.call(LeaseGrpc.getLeaseTimeToLiveMethod(), request, RetryPolicy.ALWAYS, timeout)
+                    .getGrantedTTL();
+        } catch (RpcException e) {
+            if (String.valueOf(e.getMessage()).endsWith("lease not found")) {
+                return 0;
+            }
+            throw e;
+        }
+    }
+
+    private static <T> Optional<T> unlessCompacted(Supplier<T> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (RpcException e) {
+            if (Refusal.COMPACTED.text().equals(e.getMessage())) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        rpc.close();
+    }
+}

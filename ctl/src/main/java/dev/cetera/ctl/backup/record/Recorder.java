@@ -1,0 +1,178 @@
+package dev.cetera.ctl.backup.record;
+
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.ctl.backup.BackupWriter;
+import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.Gap;
+import dev.cetera.ctl.rpc.ResponseStream;
+import dev.cetera.ctl.rpc.RpcException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// Follows a cluster through one member at a time, and moves to the next endpoint whenever that member fails, stalls or
+/// loses its leader. One thread calls [#run]; any may call [#stop].
+public final class Recorder {
+    private static final Duration POLL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
+
+    /// A watch that stays silent this long, while the cluster has later revisions, is given up.
+    private static final Duration STALL = Duration.ofSeconds(60);
+
+    private static final long FIRST_PAUSE_MILLIS = 100;
+    private static final long LONGEST_PAUSE_MILLIS = 5_000;
+
+    /// Signals that a member ended or stalled a stream, or that no endpoint could be followed at the start.
+    public static final class UnavailableException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        UnavailableException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    private final RecorderSettings settings;
+    private final RecorderMetrics metrics;
+    private final LeaseLookups leases = new LeaseLookups();
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private boolean everAttached;
+    private int chain;
+
+    public Recorder(RecorderSettings settings, RecorderMetrics metrics) {
+        this.settings = settings;
+        this.metrics = metrics;
+    }
+
+    /// Makes [#run] commit what it has received, and return.
+    public void stop() {
+        stopped.countDown();
+    }
+
+    /// Records until it is stopped.
+    ///
+    /// @throws UnavailableException if all endpoints fail before the first success, which suggests wrong settings
+    /// @throws IOException if the directory cannot be written
+    public void run() throws IOException, InterruptedException {
+        try (var writer = BackupWriter.open(settings.disk(), settings.directory(), settings.warnings())) {
+            // Before anything is written, in case the disk is full.
+            BackgroundTasks.applyRetention(settings);
+            if (writer.gap() == null) {
+                var end = writer.committed().end();
+                chain = writer.committed().chain();
+                metrics.committed(end.revision(), end.completeMillis());
+                metrics.snapshotTaken(newestSnapshotMillis());
+            }
+            followAnyMember(writer);
+        }
+    }
+
+    private long newestSnapshotMillis() throws IOException {
+        var snapshots = Catalog.read(settings.disk(), settings.directory())
+                .chains()
+                .getLast()
+                .snapshots();
+        return snapshots.isEmpty() ? 0 : snapshots.getLast().time().toEpochMilli();
+    }
+
+    private void followAnyMember(BackupWriter writer) throws IOException, InterruptedException {
+        var endpoints = settings.cluster().endpoints();
+        long pauseMillis = FIRST_PAUSE_MILLIS;
+        for (int next = 0; ; next = (next + 1) % endpoints.size()) {
+            var endpoint = endpoints.get(next);
+            long began = System.nanoTime();
+            try {
+                follow(endpoint, writer);
+            } catch (RpcException | UnavailableException | Follower.GapException e) {
+                var problem = "cannot follow " + endpoint + ": " + e.getMessage();
+                if (!everAttached && next == endpoints.size() - 1) {
+                    throw new UnavailableException(problem);
+                }
+                settings.warnings().accept(problem);
+            }
+            boolean quick = System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
+            pauseMillis = quick ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
+            if (stopped.await(pauseMillis, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+        }
+    }
+
+    private void follow(String endpoint, BackupWriter writer) throws IOException, InterruptedException {
+        var target = settings.cluster().at(List.of(endpoint));
+        try (var member = new MemberConnection(target, settings.timeout())) {
+            leases.forgetRecorded();
+            var follower = Follower.attach(member, writer, InstantSource.system(), metrics, leases::seen);
+            everAttached = true;
+            announce(endpoint, writer);
+            boolean reachable = false;
+            try (var watch = member.watch(follower.revision());
+                    var tasks = new BackgroundTasks(settings, target, member, chain, leases, metrics)) {
+                var canceled = receive(watch, follower, tasks, writer);
+                reachable = true;
+                if (!canceled.isEmpty()) {
+                    throw new UnavailableException(canceled);
+                }
+            } catch (RpcException | UnavailableException e) {
+                follower.detach(reachable);
+                throw e;
+            } finally {
+                metrics.connected(false);
+            }
+            follower.detach(true);
+        }
+    }
+
+    private void announce(String endpoint, BackupWriter writer) {
+        var header = writer.committed();
+        if (header.chain() != chain) {
+            chain = header.chain();
+            metrics.snapshotTaken(0);
+            if (header.gap() != Gap.NONE) {
+                metrics.countGap();
+                settings.warnings()
+                        .accept("gap before chain " + chain + ": "
+                                + header.gap().text());
+            }
+        }
+        settings.info()
+                .accept("recording chain " + chain + " from revision "
+                        + header.end().revision() + " through " + endpoint);
+    }
+
+    /// Returns why the member canceled the watch, or nothing if the recorder was stopped.
+    private String receive(
+            ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, BackupWriter writer)
+            throws IOException, InterruptedException {
+        long progressed = System.nanoTime();
+        while (stopped.getCount() > 0) {
+            ResponseStream.Received<WatchResponse> received;
+            try {
+                received = watch.poll(POLL);
+            } finally {
+                tasks.drainTo(writer);
+            }
+            if (received != null) {
+                var response = received.message();
+                if (response.getCanceled() || response.getCompactRevision() != 0) {
+                    return "the watch was canceled: "
+                            + (response.getCompactRevision() == 0
+                                    ? response.getCancelReason()
+                                    : "compacted at revision " + response.getCompactRevision());
+                }
+                metrics.connected(true);
+                follower.accept(response, received.millis());
+            } else if (watch.hasEnded()) {
+                throw new UnavailableException("the member ended the watch");
+            }
+            if (received != null || !follower.isBehind()) {
+                progressed = System.nanoTime();
+            } else if (System.nanoTime() - progressed > STALL.toNanos()) {
+                throw new UnavailableException("the watch has stalled at revision " + follower.revision());
+            }
+            follower.commitIfDue();
+        }
+        return "";
+    }
+}

@@ -1,0 +1,67 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.line.Command;
+import dev.cetera.ctl.line.Flag;
+import dev.cetera.ctl.session.Session;
+import java.util.List;
+
+/// The names and flags of the `backup` commands. Their actions are in other classes, which load only when they run.
+public final class BackupCommands {
+    private static final Flag FROM = Flag.text("from", "", "the backup directory");
+
+    public static final Command<Session> BACKUP = Command.group(
+            "backup <subcommand>",
+            "Backs up continuously, and restores to a revision or time",
+            List.of(),
+            List.of(
+                    Command.of(
+                            "run --to <directory> [options]",
+                            "Records snapshots and every change until it is stopped",
+                            session -> BackupRun.run(session),
+                            Flag.text("to", "", "the backup directory; created if absent"),
+                            Flag.duration("snapshot-interval", "1h", "time between snapshots"),
+                            Flag.duration("retention", "24h", "how far back a restore must reach; 0 keeps everything"),
+                            Flag.duration(
+                                    "hash-interval", "15m", "time between the hashes recorded for verify; 0 for none"),
+                            Flag.text("listen-metrics", "", "serve /metrics over HTTP at this host:port")),
+                    Command.<Session>of(
+                                    "list --from <directory>",
+                                    "Lists the restorable ranges",
+                                    session -> BackupInspection.list(session),
+                                    FROM)
+                            .telling("""
+                                    The simple output format has a line of comma-separated fields for each range:
+                                    chain, cluster ID, first revision, last revision, first time, last time, snapshots, gap before.
+                                    """),
+                    Command.of(
+                            "verify --from <directory>",
+                            "Checks all files, and compares a replay with the cluster's hashes",
+                            session -> BackupInspection.verify(session),
+                            FROM),
+                    Command.of(
+                            "restore --from <directory> (--to-revision <revision> | --to-time <time>) [options]",
+                            "Creates a member's data directory with the keys of a past moment",
+                            session -> BackupRestore.run(session),
+                            RestoreFlags.and(
+                                    FROM,
+                                    Flag.number("to-revision", 0, "the last revision to restore"),
+                                    Flag.text(
+                                            "to-time",
+                                            "",
+                                            "restore what was received by this RFC 3339 time, such as 2026-01-31T09:30:00Z"),
+                                    Flag.number("chain", 0, "the chain to restore from, if several have the revision"),
+                                    Flag.number(
+                                            "bump-revision",
+                                            1_000_000_000,
+                                            "least distance above the highest known revision; 0 keeps revision and history"),
+                                    Flag.bool(
+                                            "mark-compacted",
+                                            true,
+                                            "mark the raised revision as compacted; follows --bump-revision"),
+                                    Flag.duration(
+                                            "unknown-lease-ttl",
+                                            "10m",
+                                            "TTL for leases whose own was not recorded")))));
+
+    private BackupCommands() {}
+}

@@ -1,0 +1,107 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.record.MetricsServer;
+import dev.cetera.ctl.backup.record.Recorder;
+import dev.cetera.ctl.backup.record.RecorderMetrics;
+import dev.cetera.ctl.backup.record.RecorderSettings;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.InterruptibleWait;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.regex.Pattern;
+
+/// The `backup run` command. The recorder has its own thread, while the command's waits for a signal.
+final class BackupRun {
+    private static final Pattern HOST_AND_PORT = Pattern.compile("(.*):(\\d{1,5})");
+    private static final int MAX_PORT = 65_535;
+
+    private BackupRun() {}
+
+    static void run(Session session) throws CommandException, IOException {
+        var settings = settings(session);
+        var metrics = new RecorderMetrics();
+        if (!session.flags().text("listen-metrics").isEmpty()) {
+            serve(session, metrics);
+        }
+        var recorder = new Recorder(settings, metrics);
+        var done = new CompletableFuture<Recorder>();
+        Thread.ofPlatform().name("backup").start(() -> {
+            try {
+                recorder.run();
+                done.complete(recorder);
+            } catch (Throwable e) { // the command must not outlive its recorder
+                done.completeExceptionally(e);
+            }
+        });
+        var _ = InterruptibleWait.untilSignalOr(done);
+        recorder.stop();
+        try {
+            var _ = done.join();
+        } catch (CompletionException e) {
+            throw switch (e.getCause()) {
+                case BackupException refused -> new CommandException(ExitCode.ERROR, refused.getMessage());
+                case IOException failed -> new CommandException(ExitCode.IO, IoErrors.of(failed));
+                case Recorder.UnavailableException failed ->
+                    new CommandException(ExitCode.BAD_CONNECTION, failed.getMessage());
+                case IllegalArgumentException wrong ->
+                    CommandException.badArguments(String.valueOf(wrong.getMessage()));
+                case null, default -> new CommandException(ExitCode.ERROR, String.valueOf(e.getCause()));
+            };
+        }
+    }
+
+    private static RecorderSettings settings(Session session) throws CommandException, IOException {
+        var flags = session.flags();
+        session.needs(session.words().isEmpty(), "backup run takes no arguments; name the directory with --to");
+        session.needs(!flags.text("to").isEmpty(), "backup run requires --to");
+        session.needs(
+                flags.duration("snapshot-interval").compareTo(Duration.ofSeconds(1)) >= 0,
+                "--snapshot-interval must be at least 1s");
+        session.needs(!flags.duration("retention").isNegative(), "--retention must not be negative");
+        session.needs(!flags.duration("hash-interval").isNegative(), "--hash-interval must not be negative");
+        session.needs(session.timeout().isPositive(), "--command-timeout must be positive");
+        var cluster = session.target();
+        // Rejects a malformed endpoint now, and not when the recorder fails over to it.
+        session.connect(cluster.as(null)).close();
+        var terminal = session.terminal();
+        return new RecorderSettings(
+                cluster,
+                session.timeout(),
+                Disk.real(),
+                Path.of(flags.text("to")),
+                flags.duration("snapshot-interval"),
+                flags.duration("hash-interval"),
+                flags.duration("retention"),
+                line -> terminal.log('I', line),
+                line -> terminal.log('W', line));
+    }
+
+    private static void serve(Session session, RecorderMetrics metrics) throws CommandException {
+        var text = session.flags().text("listen-metrics");
+        var flag = "--listen-metrics " + GoStrconv.quote(text);
+        var parts = HOST_AND_PORT.matcher(text);
+        session.needs(
+                parts.matches() && !text.contains("/") && Integer.parseInt(parts.group(2)) <= MAX_PORT,
+                flag + ": expected host:port");
+        var host = parts.group(1);
+        int port = Integer.parseInt(parts.group(2));
+        try {
+            var server = new MetricsServer(
+                    host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port), metrics);
+            session.atEnd(server::close);
+            session.log("serving metrics at http://" + host + ":" + server.port() + "/metrics");
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.ERROR, flag + ": " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.PeerUrls;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.ExitCode;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.ctl.snapshot.Restore;
+import dev.cetera.ctl.snapshot.RestoreDirectories;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoStrconv;
+import dev.cetera.version.Feature;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.function.UnaryOperator;
+
+/// The member of a new cluster that `snapshot restore` and `backup restore` create, as their common flags describe it.
+/// Confined to the thread that runs the command.
+record RestoreDestination(Session session, Path dataDirectory, Path walDirectory) {
+    /// A backend that is ready to be adopted.
+    ///
+    /// @param revisionBump see [Restore]
+    /// @param tokenSuffix is appended to the cluster token, and so changes the cluster and member IDs
+    record Backend(long revisionBump, String tokenSuffix) {}
+
+    interface Source {
+        /// Writes the file `db` into the directory.
+        Backend writeTo(Path snapDirectory) throws CommandException, IOException;
+    }
+
+    /// Checks the flags, and that the directories are vacant.
+    static RestoreDestination of(Session session) throws CommandException {
+        var flags = session.flags();
+        var name = flags.text("name");
+        var _ = memberId(bootstrap(session, ""), name);
+        var base = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
+        var wal = flags.text("wal-dir").isEmpty()
+                ? base.resolve("member").resolve("wal")
+                : Path.of(flags.text("wal-dir"));
+        if (!RestoreDirectories.isVacant(base)) {
+            var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + problem);
+        }
+        if (!RestoreDirectories.isVacant(wal)) {
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, "wal-dir " + GoStrconv.quote(wal.toString()) + " exists");
+        }
+        return new RestoreDestination(session, base, wal);
+    }
+
+    /// Creates the member's directories, or leaves nothing.
+    void restore(Source source) throws CommandException, IOException {
+        InitialCluster.Resolved resolved;
+        try (var directories = new RestoreDirectories(Disk.real(), dataDirectory, walDirectory)) {
+            directories.create();
+            var backend = source.writeTo(directories.snap());
+            resolved = bootstrap(session, backend.tokenSuffix);
+            long member = memberId(resolved, session.flags().text("name"));
+            new Restore(Disk.real(), directories.snap(), directories.wal(), resolved, member, backend.revisionBump)
+                    .run();
+            directories.publish();
+        }
+        for (var each : resolved.members()) {
+            session.log("etcdserver/membership: added member " + Long.toHexString(each.id()) + " ["
+                    + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(resolved.clusterId()));
+        }
+    }
+
+    private static long memberId(InitialCluster.Resolved cluster, String name) throws CommandException {
+        return cluster.members().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .map(Member::id)
+                .orElseThrow(() -> CommandException.badArguments(
+                        "couldn't find local name " + GoStrconv.quote(name) + " in the initial cluster configuration"));
+    }
+
+    private static InitialCluster.Resolved bootstrap(Session session, String tokenSuffix) throws CommandException {
+        var flags = session.flags();
+        var name = flags.text("name");
+        try {
+            var cluster = InitialCluster.parse(flags.text("initial-cluster"));
+            cluster.check(name);
+            var advertised = PeerUrls.parse(
+                    Arrays.asList(flags.text("initial-advertise-peer-urls").split(",", -1)));
+            cluster.checkAdvertised(name, advertised, UnaryOperator.identity());
+            return cluster.found(flags.text("initial-cluster-token") + tokenSuffix);
+        } catch (BadClusterException e) {
+            // The prefix fits only a member that is starting.
+            throw CommandException.badArguments(
+                    String.valueOf(e.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.line.Flag;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The flags that describe a [RestoreDestination]. They stand apart so that listing the commands loads no storage code.
+final class RestoreFlags {
+    private RestoreFlags() {}
+
+    /// Returns these flags, followed by a command's own.
+    static Flag[] and(Flag... own) {
+        var all = new ArrayList<>(List.of(
+                Flag.text("data-dir", "", "the member's data directory"),
+                Flag.text("wal-dir", "", "the member's WAL directory; inside --data-dir if omitted"),
+                Flag.text(
+                        "initial-cluster",
+                        "default=http://localhost:2380",
+                        "members of the restored cluster, as name=peer-URL pairs"),
+                Flag.text(
+                        "initial-cluster-token",
+                        "etcd-cluster",
+                        "token that distinguishes the restored cluster from others"),
+                Flag.text(
+                        "initial-advertise-peer-urls",
+                        "http://localhost:2380",
+                        "URLs at which the other members reach this one"),
+                Flag.text("name", "default", "this member's name in --initial-cluster")));
+        all.addAll(List.of(own));
+        return all.toArray(new Flag[0]);
+    }
+}

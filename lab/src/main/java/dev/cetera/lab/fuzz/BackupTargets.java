@@ -1,0 +1,152 @@
+package dev.cetera.lab.fuzz;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.BackupWriter;
+import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.LogVisitor;
+import dev.cetera.ctl.backup.Position;
+import dev.cetera.ctl.backup.RecordedHash;
+import dev.cetera.disk.FakeDisk;
+import dev.cetera.lab.fuzz.FuzzTarget.Budget;
+import dev.cetera.schema.KeyValue;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.zip.CRC32C;
+import java.util.zip.DeflaterInputStream;
+import java.util.zip.InflaterInputStream;
+
+/// The log segments of a continuous backup. The offsets are those of `docs/design/backup.md`.
+final class BackupTargets {
+    private static final Path DIRECTORY = Path.of("/backup");
+    private static final Path SEGMENT = DIRECTORY.resolve("00000001-0000000000000000001.log");
+    private static final int COMMIT = 44;
+    private static final int BLOCKS = 156;
+    private static final int BLOCK_HEADER = 24;
+
+    private BackupTargets() {}
+
+    /// One segment: listed, read, continued by a recorder, and read again.
+    static FuzzTarget segment() throws IOException {
+        return FuzzTarget.of(
+                        "backup-log",
+                        List.of(written(1), written(3)),
+                        Set.of(BackupException.class),
+                        BackupTargets::read)
+                .with(BackupTargets::mutateRecords)
+                .repairedBy(BackupTargets::repair)
+                // zlib expands a byte to a thousand at most, and each of the three reads copies that a few times.
+                .within(new Budget(8L << 20, 20_000, 2_000));
+    }
+
+    private static byte[] written(int commits) throws IOException {
+        var disk = new FakeDisk(1);
+        try (var writer = BackupWriter.open(disk, DIRECTORY, _ -> {})) {
+            writer.startChain(7, new Position(1, 0, null, 1000, 1));
+            for (int i = 0; i < commits; i++) {
+                append(writer);
+            }
+        }
+        return disk.bytes(SEGMENT);
+    }
+
+    private static void append(BackupWriter writer) throws IOException {
+        long revision = writer.committed().end().revision() + 1;
+        var key = "key".getBytes(UTF_8);
+        writer.change(false, KeyValue.put(key, revision, revision, 1, key, 5).encoded());
+        writer.change(true, KeyValue.tombstone(key).encoded());
+        writer.endRevision(2000, 1000);
+        writer.lease(5, 60);
+        writer.hash(new RecordedHash(revision, -1, 99));
+        writer.commit(new Position(revision, 0, new Position.Digest(1, 2), 2000, revision));
+    }
+
+    private static String read(byte[] input) throws IOException {
+        var disk = new FakeDisk(1);
+        disk.put(SEGMENT, input);
+        int revisions = countRevisions(disk);
+        try (var writer = BackupWriter.open(disk, DIRECTORY, _ -> {})) {
+            if (writer.gap() != null) {
+                throw new AssertionError("a readable log cannot be continued: " + writer.gap());
+            }
+            append(writer);
+        }
+        try {
+            if (countRevisions(disk) == revisions + 1) {
+                return "revisions " + Math.min(3, revisions);
+            }
+        } catch (BackupException e) {
+            throw new AssertionError("appending damaged the log", e);
+        }
+        throw new AssertionError("the appended revision is missing");
+    }
+
+    private static int countRevisions(FakeDisk disk) throws IOException {
+        var revisions = new ArrayList<Long>();
+        Catalog.read(disk, DIRECTORY).chains().getFirst().read(disk, 1, new LogVisitor() {
+            @Override
+            public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
+                if (revision != revisions.size() + 2L) {
+                    throw new AssertionError("revision " + revision + " after " + revisions);
+                }
+                return revisions.add(revision);
+            }
+        });
+        return revisions.size();
+    }
+
+    /// Changes the first block's records before compression, and drops the other blocks.
+    private static byte[] mutateRecords(byte[] file, Random random) {
+        int start = BLOCKS + BLOCK_HEADER;
+        byte[] records;
+        try (var in =
+                new InflaterInputStream(new ByteArrayInputStream(file, start, Math.max(0, file.length - start)))) {
+            records = Havoc.ONCE.apply(in.readNBytes(1 << 20), random);
+        } catch (IOException unreadable) {
+            return file;
+        }
+        try (var in = new DeflaterInputStream(new ByteArrayInputStream(records))) {
+            var data = in.readAllBytes();
+            var changed =
+                    ByteBuffer.allocate(start + data.length).put(file, 0, start).put(data);
+            changed.putLong(COMMIT, changed.capacity()).putLong(COMMIT + 8, changed.getLong(BLOCKS + 8));
+            return repair(changed.putInt(BLOCKS, data.length)
+                    .putInt(BLOCKS + 4, records.length)
+                    .array());
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+    }
+
+    private static byte[] repair(byte[] input) {
+        if (input.length < BLOCKS) {
+            return input;
+        }
+        var file = ByteBuffer.wrap(input.clone());
+        int[] parts = {0, 16, COMMIT, 100, BLOCKS};
+        for (int i = 1; i < parts.length; i++) {
+            file.putInt(parts[i] - 4, checksum(file, parts[i - 1], parts[i] - parts[i - 1] - 4));
+        }
+        for (int at = BLOCKS; at + BLOCK_HEADER <= input.length; ) {
+            int length = Math.clamp(file.getInt(at), 0, input.length - at - BLOCK_HEADER);
+            file.putInt(at + 16, checksum(file, at + BLOCK_HEADER, length));
+            file.putInt(at + 20, checksum(file, at, 20));
+            at += BLOCK_HEADER + length;
+        }
+        return file.array();
+    }
+
+    private static int checksum(ByteBuffer file, int offset, int length) {
+        var crc = new CRC32C();
+        crc.update(file.slice(offset, length));
+        return (int) crc.getValue();
+    }
+}

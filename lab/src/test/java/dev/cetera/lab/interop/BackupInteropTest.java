@@ -1,0 +1,295 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.client.Client;
+import dev.cetera.client.Key;
+import dev.cetera.client.KeyRange;
+import dev.cetera.client.KeyValue;
+import dev.cetera.client.Op;
+import dev.cetera.client.PutOption;
+import dev.cetera.client.Txn;
+import dev.cetera.client.Value;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Ports;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.cluster.Writers;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestAuthority.Wish;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// `ceteractl backup` against real members of both kinds, and under a real kube-apiserver.
+@Tag("interop")
+class BackupInteropTest {
+    private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+    private static final String[] QUICK_ELECTIONS = {"--heartbeat-interval=20", "--election-timeout=200"};
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Client client(Member member) {
+        return evidence.closing(Client.builder()
+                .endpoints(member.endpoint())
+                .timeout(Cluster.PATIENCE)
+                .connect());
+    }
+
+    private static List<KeyValue> keys(Client client) {
+        return client.kv().get(KeyRange.prefix("")).kvs();
+    }
+
+    private static long revision(Client client) {
+        return client.kv().get("any").header().revision();
+    }
+
+    private String ok(Member member, String words) {
+        var result = new CommandLines(member.endpoint(), evidence.directory()).ceteractl(Line.of(words));
+        assertThat(result.code()).as(words + ": " + result.err()).isZero();
+        return result.out();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
+    void aGoReleaseIsBackedUpAndStartsOnTheRestore(String release) throws Exception {
+        var dir = evidence.directory();
+        var etcd = Program.etcd(release).withFlags(QUICK_ELECTIONS);
+        var source = evidence.closing(Member.in(dir, "source")).start(etcd, "--max-request-bytes=20000");
+        var client = client(source);
+        client.kv().put("changed", "0");
+        client.kv().put("deleted", "0");
+        ok(source, "role add early");
+        var backup = evidence.closing(BackupProcess.start(dir, List.of(source), "--hash-interval=100ms"));
+        backup.awaitRestorable(1, 3);
+
+        long lease = client.lease().grant(Duration.ofSeconds(777)).id();
+        client.kv().put(Key.of("leased"), Value.of("1"), PutOption.DEFAULTS.withLease(lease));
+        // Deleting these makes one revision of 800 kB, which the member sends in fragments.
+        for (int i = 0; i < 50; i++) {
+            client.kv().put("large/" + i + "k".repeat(16_000), "1");
+        }
+        client.kv().delete(KeyRange.prefix("large/"));
+        client.kv().commit(Txn.of(Op.put("changed", "1"), Op.delete(Key.of("deleted"))));
+        backup.awaitRestorable(1, revision(client));
+        ok(source, "compaction --physical " + revision(client));
+        client.kv().put("changed", "2");
+        long target = revision(client);
+        var expected = keys(client);
+        client.kv().delete(KeyRange.prefix(""));
+        client.kv().put("later", "1");
+        Await.await(
+                "a hash of the last revision matches",
+                Cluster.PATIENCE,
+                () -> backup.ok("verify").contains("up to revision " + (target + 2)));
+        assertThat(backup.terminate()).as(backup.log()).isZero();
+        source.kill();
+
+        var restored = evidence.closing(Member.in(dir, "restored"));
+        backup.restore(List.of(restored), "--to-revision=" + target);
+        var after = client(restored.start(etcd));
+        assertThat(keys(after)).hasSize(2).isEqualTo(expected);
+        assertThat(revision(after)).isEqualTo(2_000_000_000);
+        assertThat(ok(restored, "lease timetolive --keys " + Long.toHexString(lease)))
+                .contains("TTL(777s)", "[leased]");
+        assertThat(ok(restored, "role list")).contains("early");
+        assertThat(new CommandLines(restored.endpoint(), dir)
+                        .ceteractl(Line.of("get changed --rev=" + target))
+                        .err())
+                .contains("compacted");
+        after.kv().put("changed", "3");
+        assertThat(after.kv().get("changed").kvs().getFirst().version()).isEqualTo(4);
+    }
+
+    @Test
+    void itSurvivesItsOwnCrashAndAMembersAndRestoresThreeMembers() throws Exception {
+        var dir = evidence.directory();
+        var programs = List.of(Program.etcd(), Program.underTest(), Program.etcd());
+        var cluster = evidence.closing(Cluster.of(dir, 3)).start(programs);
+        cluster.moveLeader(cluster.member(2));
+        var client = client(cluster.member(2));
+        var writers = evidence.closing(Writers.start(cluster.members(), Writers.Pace.GENTLE, 1));
+        var killed = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        killed.awaitRestorable(1, revision(client) + 100);
+        killed.close();
+
+        writers.awaitMore(100);
+        var backup = evidence.closing(
+                BackupProcess.start(dir, cluster.members(), "--hash-interval=200ms", "--snapshot-interval=1s"));
+        backup.awaitRestorable(1, revision(client));
+        cluster.member(0).kill();
+        backup.awaitLog("through " + cluster.member(1).endpoint());
+        writers.awaitMore(100);
+        writers.stop();
+        long target = revision(client);
+        var expected = keys(client);
+        Await.await(
+                "a hash of the last revision matches",
+                Cluster.PATIENCE,
+                () -> backup.ok("verify").contains("up to revision " + target));
+        backup.close();
+
+        client.kv().put("missed", "1");
+        client.kv().put("missed", "2");
+        ok(cluster.member(2), "compaction " + (target + 2));
+        var resumed = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        resumed.awaitRestorable(2, target + 2);
+        assertThat(resumed.ok("list").lines()).hasSize(2).last().asString().contains("compacted");
+        assertThat(resumed.offline("restore --data-dir=" + dir.resolve("gap") + " --to-revision=" + (target + 1))
+                        .err())
+                .contains("not in the backup");
+        resumed.close();
+        cluster.close();
+
+        var restored = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
+        resumed.restore(restored.members(), "--to-revision=" + target);
+        restored.start(programs);
+        var after = client(restored.member(1));
+        assertThat(keys(after)).isEqualTo(expected);
+        after.kv().put("new", "1");
+        assertThat(restored.awaitSame().revision()).isEqualTo(2_000_000_001);
+    }
+
+    @Test
+    void itLogsInAgainWhenItsTokenIsNoLongerValid() throws Exception {
+        var dir = evidence.directory();
+        var member = evidence.closing(Member.in(dir, "source"))
+                .start(Program.etcd("3.6").withFlags(QUICK_ELECTIONS), "--bcrypt-cost=4");
+        for (var line : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
+            ok(member, line);
+        }
+        var backup = evidence.closing(
+                BackupProcess.start(dir, List.of(member), "--user=root:secret", "--hash-interval=50ms"));
+        backup.awaitRestorable(1, 1);
+
+        // This discards all tokens, as their expiry would.
+        ok(member, "--user=root:secret auth disable");
+        ok(member, "auth enable");
+        ok(member, "--user=root:secret put key value");
+        Await.await(
+                "a hash of the put matches",
+                Cluster.PATIENCE,
+                () -> backup.ok("verify").contains("up to revision 2"));
+        assertThat(backup.ok("list").lines()).hasSize(1);
+    }
+
+    @Test
+    void aPrefixDeletedByAccidentReturnsUnderARunningApiServer() throws Exception {
+        var dir = evidence.directory();
+        var authority = new TestAuthority(dir, "etcd-ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var cluster = evidence.closing(Cluster.encrypted(tls, dir, 1));
+        var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
+        var member = cluster.start(List.of(cetera)).member(0);
+        var api = evidence.closing(new ApiServer(dir, authority, signed, member.endpoint()));
+        String[] files = {"--cacert=" + authority.file(), "--cert=" + signed.certificate(), "--key=" + signed.key()};
+        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), files));
+        backup.awaitRestorable(1, 1);
+        api.awaitReady();
+        cluster.eventually("the default namespace exists", () -> create(api, "first") == 201);
+        assertThat(create(api, "second")).isEqualTo(201);
+        var before = items(api.get(CONFIG_MAPS));
+        assertThat(before).contains("\"first\"", "\"second\"");
+
+        var deletion = Pattern.compile("\"revision\":(\\d+)")
+                .matcher(ok(member, String.join(" ", files) + " del --prefix /registry/configmaps/ -w json"));
+        assertThat(deletion.find()).isTrue();
+        long accident = Long.parseLong(deletion.group(1));
+        assertThat(create(api, "after-the-accident")).isEqualTo(201);
+        assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
+        backup.awaitRestorable(1, accident + 1);
+
+        member.kill();
+        Files.move(member.dataDir(), dir.resolve("before-the-restore"));
+        backup.restore(List.of(member), "--to-revision=" + (accident - 1));
+        member.start(cetera);
+
+        // Resource version 0 is served from the watch cache, which must have listed again.
+        cluster.eventually(
+                "the cache has the restored objects",
+                () -> items(api.get(CONFIG_MAPS + "?resourceVersion=0")).equals(before));
+        assertThat(items(api.get(CONFIG_MAPS))).isEqualTo(before);
+        assertThat(create(api, "after-the-restore")).isEqualTo(201);
+        backup.awaitRestorable(2, 2_000_000_001);
+        assertThat(backup.ok("list")).contains("the cluster ID changed");
+        assertThat(backup.ok("verify")).contains("chain 1: ok", "chain 2: ok");
+    }
+
+    private static int create(ApiServer api, String name) throws IOException, InterruptedException {
+        return api.post(CONFIG_MAPS, "{\"metadata\":{\"name\":\"" + name + "\"},\"data\":{\"of\":\"" + name + "\"}}");
+    }
+
+    private static String items(String list) {
+        return list.substring(list.indexOf("\"items\""));
+    }
+
+    @Test
+    void theCommandsOfTheDocumentationRun() throws Exception {
+        var dir = evidence.directory();
+        var blocks = Pattern.compile("(?s)```sh\n(.*?)```")
+                .matcher(Files.readString(Program.repository().resolve("docs/backup.md")))
+                .results()
+                .map(block -> block.group(1).strip())
+                .toList();
+        var source = evidence.closing(Member.in(dir, "source")).start(Program.underTest());
+        var restored = evidence.closing(Member.in(dir, "restored"));
+        var variables = new HashMap<>(Map.of(
+                "PATH", Program.repository().resolve("bin") + ":" + System.getenv("PATH"),
+                "ETCDCTL_ENDPOINTS", source.endpoint(),
+                "data", restored.dataDir().toString(),
+                "name", restored.name(),
+                "peer", restored.peerUrl(),
+                "all", restored.name() + "=" + restored.peerUrl()));
+        try (var free = Ports.hold()) {
+            variables.put("metrics", "127.0.0.1:" + free.getLocalPort());
+        }
+        var backup = evidence.closing(shell(dir, variables, "exec " + blocks.getFirst()));
+        backup.awaitRestorable(1, 1);
+        var client = client(source);
+        client.kv().put("app/config", "precious");
+        backup.awaitRestorable(1, 2);
+        variables.put("revision", "2");
+        variables.put("time", Instant.now().minusMillis(1).toString());
+        client.kv().delete(KeyRange.prefix("app/"));
+        backup.awaitRestorable(1, 3);
+
+        var outputs = new ArrayList<String>();
+        for (var block : blocks.subList(1, blocks.size())) {
+            var step = evidence.closing(shell(dir, variables, block));
+            assertThat(step.awaitExit()).as(block + "\n" + step.log()).isZero();
+            outputs.add(step.log());
+        }
+        assertThat(outputs)
+                .satisfiesExactly(
+                        check -> assertThat(check).contains("LAST REVISION", "chain 1: ok"),
+                        byRevision -> assertThat(byRevision).contains("Restored 1 key as of revision 2"),
+                        byTime -> assertThat(byTime).contains("Restored 1 key as of revision 2"),
+                        metrics -> assertThat(metrics)
+                                .contains("\ncetera_backup_revision 3\n", "\ncetera_backup_lag_seconds "));
+        assertThat(ok(restored.start(Program.underTest()), "get app/config")).contains("precious");
+    }
+
+    private static BackupProcess shell(Path dir, Map<String, String> variables, String script) throws IOException {
+        var command = new ProcessBuilder("bash", "-euc", script);
+        command.environment().putAll(variables);
+        return new BackupProcess(dir, command);
+    }
+}

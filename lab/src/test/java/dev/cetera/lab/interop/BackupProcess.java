@@ -1,0 +1,102 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.interop.CommandLines.Line;
+import dev.cetera.lab.interop.CommandLines.Result;
+import dev.cetera.testkit.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/// A `ceteractl backup run` process on the directory `backups`, and the offline commands on that directory, which run
+/// in this JVM. Confined to its test's thread.
+final class BackupProcess implements AutoCloseable {
+    private final Path root;
+    private final Path log;
+    private final Process process;
+
+    BackupProcess(Path root, ProcessBuilder command) throws IOException {
+        this.root = root;
+        this.log = Files.createTempFile(root, "backup-", ".log");
+        command.environment().putAll(Program.underTest().environment());
+        this.process = command.directory(root.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+    }
+
+    static BackupProcess start(Path root, List<Member> members, String... flags) throws IOException {
+        var command = new ArrayList<>(List.of(
+                Program.repository().resolve("bin/ceteractl").toString(),
+                "backup",
+                "run",
+                "--to=backups",
+                "--endpoints=" + members.stream().map(Member::endpoint).collect(Collectors.joining(","))));
+        command.addAll(List.of(flags));
+        return new BackupProcess(root, new ProcessBuilder(command));
+    }
+
+    /// Runs `list`, `verify` or `restore` with its flags.
+    Result offline(String words) {
+        return new CommandLines("", root).ceteractl(Line.of("backup " + words + " --from=" + root.resolve("backups")));
+    }
+
+    /// Returns the output of a command that must succeed.
+    String ok(String words) {
+        var result = offline(words);
+        assertThat(result.code()).as(result.out() + result.err()).isZero();
+        return result.out();
+    }
+
+    /// Restores each of the members, which have no data directory.
+    void restore(List<Member> members, String moment) {
+        var all =
+                members.stream().map(each -> each.name() + "=" + each.peerUrl()).collect(Collectors.joining(","));
+        for (var member : members) {
+            var _ = ok("restore " + moment + " --name=" + member.name() + " --data-dir=" + member.dataDir()
+                    + " --initial-advertise-peer-urls=" + member.peerUrl() + " --initial-cluster=" + all);
+        }
+    }
+
+    /// Waits until the last range belongs to the chain and reaches the revision.
+    void awaitRestorable(int chain, long revision) {
+        Await.await("chain " + chain + " reaches revision " + revision + "; see " + log, Cluster.PATIENCE, () -> {
+            var last = offline("list").out().lines().toList().getLast().split(", ", -1);
+            return Integer.parseInt(last[0]) == chain && Long.parseLong(last[3]) >= revision;
+        });
+    }
+
+    void awaitLog(String text) {
+        Await.await(log + " has: " + text, Cluster.PATIENCE, () -> log().contains(text));
+    }
+
+    String log() throws IOException {
+        return Files.readString(log);
+    }
+
+    int awaitExit() throws InterruptedException {
+        assertThat(process.waitFor(Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
+        return process.exitValue();
+    }
+
+    /// Sends SIGTERM, and returns the exit code.
+    int terminate() throws InterruptedException {
+        process.destroy();
+        return awaitExit();
+    }
+
+    /// Sends SIGKILL.
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
