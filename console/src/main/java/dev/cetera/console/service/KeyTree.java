@@ -44,11 +44,12 @@ public final class KeyTree {
         var cursor = new RangeCursor(kv, prefix, from);
         var entries = new ArrayList<Entry>();
         long at = revision;
+        int limit = PAGE_ENTRIES;
         while (!cursor.isDone()
                 && entries.size() < PAGE_ENTRIES
                 && (entries.isEmpty() || System.nanoTime() - deadline < 0)) {
             var batch = cursor.next(
-                    GetOption.DEFAULTS.withRevision(at).withKeysOnly().withLimit(PAGE_ENTRIES));
+                    GetOption.DEFAULTS.withRevision(at).withKeysOnly().withLimit(limit));
             at = at == 0 ? batch.header().revision() : at;
             SequencedMap<Key, Long> children = new TreeMap<>();
             for (var each : batch.kvs()) {
@@ -58,8 +59,13 @@ public final class KeyTree {
             }
             var last = children.lastEntry();
             if (last != null && last.getValue() > 0 && cursor.position().startsWith(last.getKey())) {
-                children.put(last.getKey(), count(last.getKey(), at).keys());
+                long keys = count(last.getKey(), at).keys();
+                children.put(last.getKey(), keys);
                 cursor.skip(last.getKey());
+                // After a large folder, the next entry is probably another one, and its first key is enough.
+                limit = keys >= PAGE_ENTRIES ? 1 : PAGE_ENTRIES;
+            } else if (last != null) {
+                limit = PAGE_ENTRIES;
             }
             children.forEach((child, keys) -> entries.add(new Entry(ByteText.of(child), keys)));
         }
