@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Lists the keys and folders directly below a prefix, one page at a time. It skips the contents of folders and reads
-/// no values, so a page costs about the same in a store of any size. Thread-safe.
+/// no values; only the member's count of a folder grows with the store. Thread-safe.
 public final class KeyTree {
     private static final int PAGE_ENTRIES = 200;
     /// After this time a page is returned as it is.
