@@ -394,6 +394,7 @@ final class FinalChecks {
             return;
         }
         int before = referenceLog.accusations();
+        referenceLog.accuse(0); // by the compaction check, if no hash has a majority
         for (var host : suspects) {
             referenceLog.accuse(host.memberId());
             host.seemDamaged();
