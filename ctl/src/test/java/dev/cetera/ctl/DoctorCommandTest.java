@@ -34,7 +34,7 @@ final class DoctorCommandTest {
     void aDirectoryWithoutAMemberIsAnErrorAndStaysEmpty() {
         var result = doctor("--data-dir=" + directory);
         assertThat(result.code()).isEqualTo(3);
-        assertThat(result.err()).contains(directory + " is not a data directory");
+        assertThat(result.err()).contains(directory.getFileName() + " is not a data directory");
         assertThat(directory).isEmptyDirectory();
     }
 
@@ -46,6 +46,6 @@ final class DoctorCommandTest {
 
         var result = doctor("--data-dir=" + data, "--wal-dir=" + Files.createDirectory(directory.resolve("wal")));
         assertThat(result.code()).isEqualTo(11);
-        assertThat(result.out()).startsWith("UNSAFE   directory-damaged: " + data);
+        assertThat(result.out()).startsWith("UNSAFE   directory-damaged: " + data.toRealPath());
     }
 }

@@ -50,7 +50,7 @@ final class DirectoryChecks {
             compareHashes(members, findings);
             compareRevisions(members, findings);
             replicatedState(Collections.max(members, Recovery.PROGRESS), findings);
-            if (directories.size() > 1 || findings.target() == null) {
+            if (findings.target() == null) {
                 Recovery.report(members, findings);
             }
         }

@@ -8,9 +8,11 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -43,11 +45,20 @@ final class HashCheck {
             throws InterruptedException {
         var members = hashable(reached, findings);
         var hashes = new ArrayList<Hashed>();
+        var before = members.stream().collect(Collectors.toMap(MemberState::id, MemberState::revision, Math::max));
+        boolean compacted = false;
         for (int attempt = 1; attempt <= ATTEMPTS && !members.isEmpty(); attempt++) {
-            long revision = commonRevision(client, members);
+            var now = revisions(client, members);
+            if (compacted) {
+                members = withoutStalled(members, before, now, findings);
+            }
+            long revision = commonRevision(members, before, now);
+            before = now;
+            compacted = false;
             hashes.clear();
             var remaining = new ArrayList<MemberState>();
             for (var result : ClusterClient.parallel(members, member -> hash(client, member, revision))) {
+                compacted |= result.failure() != null && ClusterClient.is(result.failure(), Refusal.COMPACTED);
                 if (result.hash() != null) {
                     hashes.add(new Hashed(result.member().id(), result.member().name(), result.hash()));
                 }
@@ -89,12 +100,37 @@ final class HashCheck {
 
     /// Returns the highest revision that all members have, or 0 for the latest if they were all at the same one twice.
     /// An idle cluster is often compacted at its latest revision, which some releases refuse to hash by number.
-    private static long commonRevision(ClusterClient client, List<MemberState> members) throws InterruptedException {
-        var revisions = ClusterClient.parallel(members, member -> revision(client, member));
-        long lowest = revisions.stream().mapToLong(Long::longValue).min().orElse(0);
-        boolean idle = members.stream().allMatch(member -> member.revision() == lowest)
-                && revisions.stream().allMatch(revision -> revision == lowest);
-        return idle ? 0 : lowest;
+    static long commonRevision(List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now) {
+        var revisions = members.stream()
+                .mapToLong(member -> now.getOrDefault(member.id(), 0L))
+                .summaryStatistics();
+        boolean idle = revisions.getMin() == revisions.getMax()
+                && members.stream().allMatch(member -> Objects.equals(before.get(member.id()), now.get(member.id())));
+        return idle ? 0 : revisions.getMin();
+    }
+
+    /// Leaves out the members that are behind and do not advance. Once the others have compacted their revision, they
+    /// would prevent any comparison.
+    static List<MemberState> withoutStalled(
+            List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now, Findings findings) {
+        long highest = Collections.max(now.values());
+        var advancing = new ArrayList<MemberState>();
+        for (var member : members) {
+            long revision = now.getOrDefault(member.id(), 0L);
+            if (revision < highest && revision == before.getOrDefault(member.id(), 0L)) {
+                findings.notChecked(member.name(), "its hash: the others have compacted all its revisions", "");
+            } else {
+                advancing.add(member);
+            }
+        }
+        return advancing;
+    }
+
+    /// Returns the current revisions by member ID.
+    private static Map<Long, Long> revisions(ClusterClient client, List<MemberState> members)
+            throws InterruptedException {
+        return ClusterClient.parallel(members, member -> Map.entry(member.id(), revision(client, member))).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Math::max));
     }
 
     private static long revision(ClusterClient client, MemberState member) {

@@ -9,6 +9,7 @@ import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.version.Releases;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -115,6 +116,25 @@ final class LiveChecksTest {
                 .containsExactly("INFO not-checked");
         assertThat(found(all -> HashCheck.compare(List.of(first, differing), all)))
                 .containsExactly("UNSAFE hash-mismatch");
+    }
+
+    @Test
+    void theHashedRevisionIsOneThatAllAdvancingMembersHave() {
+        var a = member("a", status(1, 1), "");
+        var b = member("b", status(1, 1), "");
+        var stalled = member("c", status(1, 1), "");
+        var all = List.of(a, b, stalled);
+        var before = Map.of(a.id(), 50L, b.id(), 50L, stalled.id(), 7L);
+        var now = Map.of(a.id(), 61L, b.id(), 60L, stalled.id(), 7L);
+        assertThat(HashCheck.commonRevision(all, before, now)).isEqualTo(7);
+        assertThat(found(findings -> assertThat(HashCheck.withoutStalled(all, before, now, findings))
+                        .containsExactly(a, b)))
+                .containsExactly("INFO not-checked c");
+        assertThat(HashCheck.commonRevision(List.of(a, b), before, now)).isEqualTo(60);
+        assertThat(HashCheck.commonRevision(List.of(a, b), now, before)).isEqualTo(50);
+        assertThat(HashCheck.commonRevision(List.of(a, b), before, before))
+                .as("the latest, when idle")
+                .isZero();
     }
 
     private static List<String> storage(StatusResponse.Builder status, long compacted, String metrics) {

@@ -14,6 +14,7 @@ import dev.cetera.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ final class DoctorCommand {
         }
     }
 
-    private static List<DataDirectory> directories(Session session) throws CommandException {
+    private static List<DataDirectory> directories(Session session) throws CommandException, IOException {
         var data = paths(session, "data-dir");
         var wal = paths(session, "wal-dir");
         session.needs(wal.isEmpty() || wal.size() == data.size(), "--wal-dir must be given once for each --data-dir");
@@ -51,14 +52,20 @@ final class DoctorCommand {
     }
 
     /// An empty value, as from an unset shell variable, must not select the live cluster or the working directory.
-    private static List<Path> paths(Session session, String flag) throws CommandException {
+    private static List<Path> paths(Session session, String flag) throws CommandException, IOException {
         if (!session.flags().isGiven(flag)) {
             return List.of();
         }
         var text = session.flags().text(flag);
         var names = Files.isDirectory(Path.of(text)) ? List.of(text) : List.of(text.split(",", -1));
         session.needs(!names.contains(""), "empty string is passed to --" + flag + " option");
-        return names.stream().map(name -> Path.of(name).toAbsolutePath()).toList();
+        var paths = new ArrayList<Path>();
+        for (var name : names) {
+            // The recovery steps copy and rename these paths, which must not be links.
+            var path = Path.of(name);
+            paths.add(Files.exists(path) ? path.toRealPath() : path);
+        }
+        return paths;
     }
 
     private static @Nullable Version target(Session session) throws CommandException {

@@ -216,7 +216,8 @@ class DirectoryDoctorInteropTest {
 
     @Test
     void aDivergedMemberIsFoundAndPassedOverByTheRecovery() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
+        // Without the strict check, a member can be added without waiting 5 s after the previous one.
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3, "--strict-reconfig-check=false"))
                 .start(Collections.nCopies(3, Program.etcd("3.5")));
         var best = cluster.leader();
         var behind = cluster.others(best).getFirst();
@@ -270,13 +271,7 @@ class DirectoryDoctorInteropTest {
                 member.start(program, words.subList(2, words.size()).toArray(String[]::new));
             }
             case "ceteractl" ->
-                cluster.eventually(step, () -> {
-                    var result = Ceteractl.OFFLINE.run(step.substring("ceteractl ".length()));
-                    assertThat(result.code() == 0 || result.err().contains("unhealthy cluster"))
-                            .as("%s", result)
-                            .isTrue();
-                    return result.code() == 0;
-                });
+                Ceteractl.OFFLINE.with("--command-timeout=20s").ok(step.substring("ceteractl ".length()));
             default ->
                 assertThat(new ProcessBuilder("sh", "-c", step).start().waitFor())
                         .as(step)

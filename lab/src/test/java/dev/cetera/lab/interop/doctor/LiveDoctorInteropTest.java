@@ -195,7 +195,7 @@ class LiveDoctorInteropTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.4", "3.6"})
+    @ValueSource(strings = {"cetera", "3.6"})
     void tlsAndAuthentication(String release) throws Exception {
         var authority = new TestAuthority(evidence.directory(), "authority");
         var usual = Wish.of("member", "IP:127.0.0.1");
@@ -204,8 +204,9 @@ class LiveDoctorInteropTest {
                 "member", new Wish("member", usual.names(), Duration.ofHours(25), usual.purposes(), null));
         var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
         var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1, FAST_START));
-        var member = cluster.start(List.of(program(release).withFlags("--bcrypt-cost=4")))
-                .member(0);
+        // Cetera presents 3.4, the release that shows its status only to root.
+        var program = program(release).withFlags("--bcrypt-cost=4").with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.4"));
+        var member = cluster.start(List.of(program)).member(0);
         var client = authority.sign("client", Wish.of("client"));
         var ctl = Ceteractl.at(member)
                 .with("--cacert=" + authority.file(), "--cert=" + client.certificate(), "--key=" + client.key());
@@ -228,6 +229,10 @@ class LiveDoctorInteropTest {
         assertThat(rejected.code()).isEqualTo(2);
         assertThat(rejected.err()).contains("authentication failed");
 
+        if (release.equals("cetera")) {
+            assertThat(asReader.messages("not-checked")).anyMatch(each -> each.contains("may not read its status"));
+            return;
+        }
         // A second voter that never starts costs the quorum, without which nobody can log in.
         try (var unused = Ports.hold()) {
             ctl.with("--user=root:secret")
