@@ -174,6 +174,13 @@ class LiveDoctorInteropTest {
     void v2ContentPreventsAReleaseAbove35(String release) throws Exception {
         var member = single(evidence, program(release)).member(0);
         var ctl = Ceteractl.at(member);
+        ctl.ok("user add root:secret");
+        ctl.ok("auth enable");
+        assertThat(ctl.with("--user=root:secret").doctor("--target 3.6").faults())
+                .as("with v3 users only")
+                .isEmpty();
+        ctl.with("--user=root:secret").ok("auth disable");
+
         Ceteractl.v2(member, "mkdir /empty");
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
         assertThat(ctl.doctor("--target 3.6").faults()).containsExactly("UNSAFE v2-content");
