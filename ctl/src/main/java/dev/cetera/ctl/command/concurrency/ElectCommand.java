@@ -55,10 +55,11 @@ public final class ElectCommand {
 
     private static void campaign(Session session, Election election, Value proposal)
             throws CommandException, IOException, InterruptedException {
-        var client = session.client(); // may ask for a password, and who reads what is typed can't be interrupted
+        var _ = session.target(); // may ask for a password, and who reads what is typed can't be interrupted
         // Interrupted from the first step on, or a lease that was just granted would outlive the program.
         try (var _ = Signals.leaveTime();
-                var lease = InterruptibleWait.interruptibly(() -> dev.cetera.client.concurrency.Session.open(client))) {
+                var lease = InterruptibleWait.interruptibly(
+                        () -> dev.cetera.client.concurrency.Session.open(session.client()))) {
             var office = InterruptibleWait.interruptibly(() -> election.campaign(lease, proposal));
             var request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFrom(office.key().buffer()))

@@ -34,11 +34,11 @@ public final class LockCommand {
         var words = session.words();
         session.needs(!words.isEmpty(), "lock takes a lock name argument and an optional command to execute.");
         var ttl = Duration.ofSeconds(session.flags().number("ttl"));
-        var client = session.client(); // may ask for a password, and who reads what is typed can't be interrupted
+        var _ = session.target(); // may ask for a password, and who reads what is typed can't be interrupted
         // Interrupted from the first step on, or a lease that was just granted would outlive the program.
         try (var _ = Signals.leaveTime();
                 var lease = InterruptibleWait.interruptibly(
-                        () -> dev.cetera.client.concurrency.Session.open(client, ttl))) {
+                        () -> dev.cetera.client.concurrency.Session.open(session.client(), ttl))) {
             var held = InterruptibleWait.interruptibly(() -> new Mutex(lease, Session.key(words.getFirst())).lock());
             if (words.size() > 1) {
                 exec(session, held, words.subList(1, words.size()));
