@@ -113,7 +113,8 @@ public final class Ctl {
     private int explained(CommandException failure, Session session) throws InterruptedException {
         if (!failure.isTold()) {
             var troubles = session.troubles(failure);
-            terminal.out().flush();
+            // The error is the last thing that the program does, as callers that react to it expect.
+            session.close();
             troubles.forEach(terminal.err()::println);
         }
         return failed(failure);
