@@ -117,6 +117,31 @@
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>
       <plugin>
+        <!-- Removes the signature from the launcher's copy of bcprov. The JVM would verify it at each start with TLS, and
+             keeps classes of signed jars out of the AOT cache. Only the JCE provider needs it, which Cetera does not use,
+             as it does not use that provider's multi-release classes or the tables of post-quantum algorithms. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <zip destfile="${project.build.directory}/bcprov-${bouncycastle.version}.jar" compress="false">
+                  <zipfileset src="${org.bouncycastle:bcprov-jdk18on:jar}" excludes="META-INF/**,**/pqc/**/*.properties"/>
+                </zip>
+                <copy file="${project.build.directory}/bcprov-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
+                      tofile="${project.build.directory}/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- The lab signs its certificates with the tests' authority. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

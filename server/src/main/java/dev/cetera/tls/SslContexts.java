@@ -5,14 +5,20 @@ import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.CipherSuiteFilter;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 
 /// Builds Netty's `SslContext` objects, always on the JDK's TLS provider. Stateless.
 final class SslContexts {
@@ -54,19 +60,32 @@ final class SslContexts {
     static SslContext server(
             CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
             throws TlsException {
-        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(BOTH), policy);
+        return server(certifiedKey, caTrustManager, auth, policy, BOTH);
     }
 
     static SslContext http1Server(
             CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
             throws TlsException {
-        return build(server(certifiedKey, caTrustManager, auth).applicationProtocolConfig(HTTP_1), policy);
+        return server(certifiedKey, caTrustManager, auth, policy, HTTP_1);
     }
 
-    private static SslContextBuilder server(CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth) {
-        return SslContextBuilder.forServer(new SingleCertKeyManager(certifiedKey))
-                .trustManager(caTrustManager)
-                .clientAuth(auth);
+    /// Avoids `SslContextBuilder.forServer`, whose first use initializes Bouncy Castle's provider for a self-test.
+    private static SslContext server(
+            CertifiedKey certifiedKey,
+            CaTrustManager caTrustManager,
+            ClientAuth auth,
+            TlsPolicy policy,
+            ApplicationProtocolConfig applications)
+            throws TlsException {
+        return build(policy, filter -> {
+            var context = SSLContext.getInstance("TLS");
+            context.init(
+                    new KeyManager[] {new SingleCertKeyManager(certifiedKey)},
+                    new TrustManager[] {caTrustManager},
+                    null);
+            var protocols = policy.protocols().toArray(String[]::new);
+            return new JdkSslContext(context, false, policy.suites(), filter, applications, auth, protocols, false);
+        });
     }
 
     /// For raft's own requests, which are HTTP/1.1 and don't say so.
@@ -79,26 +98,34 @@ final class SslContexts {
     }
 
     private static SslContext build(SslContextBuilder builder, TlsPolicy policy) throws TlsException {
+        return build(
+                policy,
+                filter -> builder.sslProvider(SslProvider.JDK)
+                        .protocols(policy.protocols())
+                        .ciphers(policy.suites(), filter)
+                        .build());
+    }
+
+    private interface Factory {
+        SslContext create(CipherSuiteFilter filter) throws SSLException, GeneralSecurityException;
+    }
+
+    private static SslContext build(TlsPolicy policy, Factory factory) throws TlsException {
         var refused = new ArrayList<TlsException>();
         try {
-            var context = builder.sslProvider(SslProvider.JDK)
-                    .protocols(policy.protocols())
-                    .ciphers(policy.suites(), (wanted, _, supported) -> {
-                        var names = new ArrayList<String>();
-                        wanted.forEach(names::add);
-                        try {
-                            return GoCiphers.toOffer(names, supported).toArray(String[]::new);
-                        } catch (TlsException none) {
-                            refused.add(none);
-                            return supported.toArray(String[]::new);
-                        }
-                    })
-                    .build();
+            var context = factory.create((_, _, supported) -> {
+                try {
+                    return GoCiphers.toOffer(policy.suites(), supported).toArray(String[]::new);
+                } catch (TlsException none) {
+                    refused.add(none);
+                    return supported.toArray(String[]::new);
+                }
+            });
             if (!refused.isEmpty()) {
                 throw refused.getFirst();
             }
             return context;
-        } catch (SSLException failed) {
+        } catch (SSLException | GeneralSecurityException failed) {
             throw new TlsException("cannot use TLS (" + failed.getMessage() + ")", failed);
         }
     }
