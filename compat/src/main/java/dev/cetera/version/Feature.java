@@ -345,8 +345,9 @@ public enum Feature {
         var last = firsts.get(firsts.size() - 1);
         return version -> !version.isBefore(last)
                 || firsts.stream()
-                        .anyMatch(first ->
-                                first.withoutPatch().equals(version.withoutPatch()) && !version.isBefore(first));
+                        .anyMatch(first -> first.major() == version.major()
+                                && first.minor() == version.minor()
+                                && !version.isBefore(first));
     }
 
     private static Predicate<Version> before(String release) {

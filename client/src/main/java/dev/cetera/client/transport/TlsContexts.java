@@ -11,10 +11,12 @@ import java.security.InvalidKeyException;
 import java.security.KeyStore;
 import java.security.Principal;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.KeyManager;
@@ -104,27 +106,27 @@ public final class TlsContexts {
 
     /// A key that belongs to another certificate would only show in handshakes that fail, without a reason.
     private static Identity identity(List<X509Certificate> chain, PrivateKey key) throws GeneralSecurityException {
-        var signature = Signature.getInstance(
-                switch (key.getAlgorithm()) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> key.getAlgorithm();
-                });
-        signature.initSign(key);
-        signature.update(PROBE);
-        var signed = signature.sign();
-        boolean matches;
-        try {
-            signature.initVerify(chain.get(0).getPublicKey());
-            signature.update(PROBE);
-            matches = signature.verify(signed);
-        } catch (InvalidKeyException | SignatureException e) {
-            matches = false; // not even of the same kind
-        }
-        if (!matches) {
+        if (!matches(key, chain.get(0).getPublicKey())) {
             throw new InvalidKeyException("private key does not match public key");
         }
         return new Identity(chain.toArray(new X509Certificate[0]), key);
+    }
+
+    private static boolean matches(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
+        if (key instanceof RSAKey rsa) {
+            return certified instanceof RSAKey other && rsa.getModulus().equals(other.getModulus());
+        }
+        var signature = Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm());
+        signature.initSign(key);
+        signature.update(PROBE);
+        var signed = signature.sign();
+        try {
+            signature.initVerify(certified);
+            signature.update(PROBE);
+            return signature.verify(signed);
+        } catch (InvalidKeyException | SignatureException e) {
+            return false; // not even of the same kind
+        }
     }
 
     private interface Loader<T> {

@@ -38,6 +38,7 @@ public final class Rpc implements AutoCloseable {
     /// @throws RpcException if the login fails
     /// @throws IllegalArgumentException if an endpoint or a file of TLS is not good
     public static Rpc to(Target target) {
+        Preloader.transport();
         var threads = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,

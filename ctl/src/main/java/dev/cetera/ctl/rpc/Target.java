@@ -68,6 +68,7 @@ public record Target(
     }
 
     private ClientBuilder builder() {
+        Preloader.transport();
         var builder = Client.builder()
                 .endpoints(endpoints)
                 .dialTimeout(dialTimeout)
@@ -93,6 +94,7 @@ public record Target(
         if (!wanted) {
             return null;
         }
+        Preloader.tls();
         var checks = encryption.checks() == Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
         var authorities = encryption.authorities() == null ? systemAuthorities() : encryption.authorities();
         return TlsContexts.context(authorities, encryption.certificate(), encryption.key(), checks);

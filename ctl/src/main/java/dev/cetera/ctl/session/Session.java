@@ -31,7 +31,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -49,7 +48,7 @@ public final class Session implements AutoCloseable {
     private final List<String> arguments;
     private final Terminal terminal;
     private final List<Runnable> open = new ArrayList<>();
-    private final Set<Target> targets = new LinkedHashSet<>();
+    private final List<Target> targets = new ArrayList<>();
     private @Nullable Rpc rpc;
     private @Nullable Target target;
     private Version outputRelease = Releases.DEFAULT;
@@ -280,7 +279,7 @@ public final class Session implements AutoCloseable {
             return List.of();
         }
         var diagnoses = new ArrayList<Supplier<Optional<String>>>();
-        for (var each : targets) {
+        for (var each : new LinkedHashSet<>(targets)) {
             for (var endpoint : each.endpoints()) {
                 diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, each.encryption()));
             }
