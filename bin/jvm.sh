@@ -41,7 +41,9 @@ server_tuning=(
 
 # True on a JDK that the tuning and the AOT cache were tried on. Another may have dropped an option and refuse to start.
 is_tried_jdk() {
-  [ "$(jdk_major "$JAVA_HOME")" = 25 ]
+  local major
+  read_jdk_major "$JAVA_HOME"
+  [ "$major" = 25 ]
 }
 
 # Adds its arguments to `jvm` on such a JDK.
@@ -84,6 +86,11 @@ jvm_options() {
         # As above; here Netty is the one within grpc-netty-shaded.
         -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false
       )
+      # Reflection would generate classes for calls that are made once.
+      tune -Djdk.reflect.useNativeAccessorOnly=true
+      # Most methods that reach the default thresholds are not called again before the command ends.
+      tune -XX:Tier3InvocationThreshold=2000 -XX:Tier3MinInvocationThreshold=1000 -XX:Tier3CompileThreshold=6000 \
+        -XX:Tier3BackEdgeThreshold=5000
       ;;
     lab)
       # A load generator shares the machine with the servers: little heap, no collector threads of its own. What simulates
@@ -239,21 +246,20 @@ rehearse_unless_done() {
 }
 
 rehearse_server() {
-  with_member "-XX:AOTCacheOutput=$root/server/target/new.aot" exercise_server_at && keep_cache server
+  with_members cluster "-XX:AOTCacheOutput=$root/server/target/new.aot" exercise_server_at && keep_cache server
 }
 
-# $1: where a member serves, which is kept busy for some seconds: what the JVM has noted of the hot code by then, it compiles
-# by from the first second on.
+# Sends load to the members of `with_members` for some seconds. The JVM compiles by the resulting profiles from a start on.
 exercise_server_at() {
   local jvm class_path
   jvm_options ctl
   class_path server
-  "$JAVA_HOME/bin/java" "${jvm[@]}" -Dio.netty.jfr.enabled=false -cp "$class_path" dev.cetera.training.TrainingLoad "$1" </dev/null \
+  "$JAVA_HOME/bin/java" "${jvm[@]}" -Dio.netty.jfr.enabled=false -cp "$class_path" dev.cetera.training.TrainingLoad "$@" </dev/null \
     >>"$root/server/target/rehearsal.log" 2>&1
 }
 
 rehearse_ctl() {
-  with_member -Xlog:disable rehearse_ctl_at && keep_cache ctl
+  with_members single -Xlog:disable rehearse_ctl_at && keep_cache ctl
 }
 
 # A cache with a hole in it, after a loss of power, would not be noticed by a command: it is synced first.
@@ -261,33 +267,34 @@ keep_cache() {
   sync "$root/$1/target/new.aot" && mv -f "$root/$1/target/new.aot" "$root/$1/target/cetera-$1.aot"
 }
 
-# $1: where a member serves.
+# Runs commands against the member of `with_members`.
 rehearse_ctl_at() {
   local jvm class_path target=$root/ctl/target
   jvm_options ctl
   class_path ctl
+  # With profiles, each command would compile every method that the whole training run has used much.
+  jvm+=(-XX:-AOTRecordTraining)
   rm -rf "$target/rehearsal" && mkdir "$target/rehearsal" &&
     (unset "${!ETCDCTL_@}" && cd "$target/rehearsal" && exec "$JAVA_HOME/bin/java" "${jvm[@]}" "-XX:AOTCacheOutput=$target/new.aot" \
-      -cp "$class_path" dev.cetera.ctl.TrainingRun "$1") </dev/null >"$target/rehearsal.log" 2>&1 &&
+      -cp "$class_path" dev.cetera.ctl.TrainingRun "$@") </dev/null >"$target/rehearsal.log" 2>&1 &&
     rm -rf "$target/rehearsal"
 }
 
-# Starts a member in the build's folder on ports that are free, with option $1 of the JVM; calls the rest with its address,
-# and ends it by closing its input. True if all went well.
-with_member() {
-  local jvm class_path pid address='' good=yes target=$root/server/target option=$1
-  shift
+# Starts a member, and also a cluster if $1 is "cluster", in one JVM with option $2. Calls $3 with the directory of their
+# certificates and their addresses, then ends the JVM by closing its input. True if all went well.
+with_members() {
+  local jvm class_path pid addresses good=yes target=$root/server/target
   jvm_options server
   class_path server
   rm -rf "$target/rehearsal"
   mkdir "$target/rehearsal" || return 1
   mkfifo "$target/rehearsal/in" "$target/rehearsal/out" || return 1
-  "$JAVA_HOME/bin/java" "${jvm[@]}" "$option" -cp "$class_path" dev.cetera.embed.TrainingRun "$target/rehearsal" \
+  "$JAVA_HOME/bin/java" "${jvm[@]}" "$2" -cp "$class_path" dev.cetera.embed.TrainingRun "$target/rehearsal" "$1" \
     <"$target/rehearsal/in" >"$target/rehearsal/out" 2>"$target/rehearsal.log" &
   pid=$!
   exec 7>"$target/rehearsal/in" 8<"$target/rehearsal/out"
   # Nothing comes if it ends by itself, which it does when it takes too long.
-  { read -r address <&8 && [ "${address%:*}" = 127.0.0.1 ] && "$@" "$address"; } || good=no
+  { read -ra addresses <&8 && [[ ${addresses[0]:-} == 127.0.0.1:* ]] && "$3" "$target/rehearsal" "${addresses[@]}"; } || good=no
   exec 7>&-
   cat <&8 >/dev/null # what the JVM says while it writes the cache
   wait "$pid" || good=no

@@ -1,5 +1,6 @@
 # Shared by the scripts beside it, which source it. Sets `root`, the repository's folder.
-root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd -P)
+root=$(readlink -f "${BASH_SOURCE[0]}")
+root=${root%/*/*}
 # shellcheck source=bin/jvm.sh
 . "$root/bin/jvm.sh"
 need_jdk=25
@@ -11,16 +12,17 @@ die() {
   exit 1
 }
 
-# Major version of the JDK in folder $1; nothing if there is none. Read from its release file, because starting it is slow.
-jdk_major() {
+# Sets `major`, the major version of the JDK in directory $1; empty if there is none. It reads the release file and starts no
+# process, because every command runs it several times.
+read_jdk_major() {
   local line
+  major=
   [ -x "$1/bin/javac" ] && [ -r "$1/release" ] || return 0
   while IFS= read -r line; do
     case $line in
       JAVA_VERSION=*)
         line=${line#JAVA_VERSION=\"}
-        line=${line%%[!0-9]*}
-        printf '%s' "$line"
+        major=${line%%[!0-9]*}
         return
         ;;
     esac
@@ -29,13 +31,15 @@ jdk_major() {
 
 # Exports JAVA_HOME: the one given if it is new enough, else any JDK of the machine that is. False if there is none.
 locate_jdk() {
-  local dir major on_path
-  on_path=$(command -v javac || true)
-  [ -z "$on_path" ] || on_path=$(dirname "$(dirname "$(readlink -f "$on_path")")")
-  for dir in "${JAVA_HOME:-}" /usr/lib/jvm/*"$need_jdk"* "$on_path" /usr/lib/jvm/* /opt/*jdk* "${HOME:-}"/.sdkman/candidates/java/* \
+  local dir major
+  for dir in "${JAVA_HOME:-}" /usr/lib/jvm/*"$need_jdk"* PATH /usr/lib/jvm/* /opt/*jdk* "${HOME:-}"/.sdkman/candidates/java/* \
     "${HOME:-}"/.jdks/* /Library/Java/JavaVirtualMachines/*/Contents/Home "$cache_dir/jdk-$need_jdk/lib/jvm"; do
+    if [ "$dir" = PATH ]; then
+      dir=$(command -v javac) && dir=$(readlink -f "$dir") || continue
+      dir=${dir%/*/*}
+    fi
     [ -n "$dir" ] || continue
-    major=$(jdk_major "$dir")
+    read_jdk_major "$dir"
     if [ "${major:-0}" -ge "$need_jdk" ]; then
       # Whichever link has led there: a cache is made for a JDK by its name, and made anew for another.
       JAVA_HOME=$(cd "$dir" && pwd -P)

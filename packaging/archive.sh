@@ -59,6 +59,10 @@ repack_jar() {
     find "$classes/META-INF/resources/webjars" -type f ! -name LICENSE ! -name '*.module.js' ! -name '*.esm.js' ! -name '*.css' \
       ! -path '*/d3-hierarchy/*/src/*' -delete
   fi
+  # Of Google's common messages, gRPC refers only to com.google.rpc.
+  if [[ $2 == proto-google-common-protos-* ]]; then
+    find "$classes" -type f ! -path "$classes/META-INF/*" ! -path "$classes/com/google/rpc/*" -delete
+  fi
   normalize "$classes"
   (cd "$classes" && find . -type f -printf '%P\n' | sort | zip -q -0 -X -nw -@ "$tree/lib/jars/$2")
 }

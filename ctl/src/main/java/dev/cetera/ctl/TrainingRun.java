@@ -3,12 +3,14 @@ package dev.cetera.ctl;
 import dev.cetera.ctl.session.Terminal;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Runs typical commands so that the JVM can record what startup needs for its AOT cache. It uses the member at the
-/// given address and writes to a scratch directory.
+/// Runs typical commands so that the JVM can record what startup needs for its AOT cache. The JVM loads every class of
+/// the cache at each start, so a rare command with many classes of its own does not belong here.
 final class TrainingRun {
     private static final List<String> COMMANDS = List.of(
             "version",
@@ -31,7 +33,12 @@ final class TrainingRun {
             "role list",
             "alarm list",
             "snapshot save snapshot.db",
-            "snapshot status snapshot.db -w table");
+            "lock name true",
+            "user add root:secret",
+            "user grant-role root root",
+            "auth enable",
+            "auth disable --user root:secret");
+    private static final List<String> FAILING_COMMANDS = List.of("user get nobody", "watch key --rev 1 -- false");
     private static final List<String> V2_COMMANDS = List.of("set key value", "ls -r", "rm key", "cluster-health");
     private static final String TXN = """
             value("key") = "value"
@@ -44,19 +51,35 @@ final class TrainingRun {
 
     private TrainingRun() {}
 
+    /// @param arguments the directory of the certificates, and a member's addresses without and with mutual TLS
     static void main(String[] arguments) {
-        var endpoint = "--endpoints=" + arguments[0];
+        var endpoint = "--endpoints=" + arguments[1];
         for (var command : COMMANDS) {
-            run("3", command + " " + endpoint);
+            run("3", 0, words(endpoint + " --dial-timeout=1m --command-timeout=1m " + command));
+        }
+        for (var command : FAILING_COMMANDS) {
+            run("3", 1, words(endpoint + " " + command));
         }
         for (var command : V2_COMMANDS) {
-            run("2", endpoint + " --timeout=1m --total-timeout=1m " + command);
+            run("2", 0, words(endpoint + " --timeout=1m --total-timeout=1m " + command));
+        }
+        var directory = Path.of(arguments[0]);
+        for (var keyType : List.of("rsa", "ec")) {
+            var line = words("get key --command-timeout=1m --endpoints=https://" + arguments[2]);
+            line.add("--cacert=" + directory.resolve("ca.pem"));
+            line.add("--cert=" + directory.resolve(keyType + ".pem"));
+            line.add("--key=" + directory.resolve(keyType + "-key.pem"));
+            run("3", 0, line);
         }
         Main.main(new String[] {"get", "key", endpoint});
     }
 
-    private static void run(String api, String line) {
-        if (new Ctl(terminal(api)).run(List.of(line.split(" "))) != 0) {
+    private static List<String> words(String line) {
+        return new ArrayList<>(List.of(line.split(" ")));
+    }
+
+    private static void run(String api, int expectedCode, List<String> line) {
+        if (new Ctl(terminal(api)).run(line) != expectedCode) {
             System.err.println("failed: " + line);
             Runtime.getRuntime().halt(1);
         }

@@ -1,25 +1,34 @@
 package dev.cetera.embed;
 
+import dev.cetera.tls.ServerNames;
+import dev.cetera.training.TrainingCertificates;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
-/// Runs the server once, on free ports and in a given directory, so that the JVM can record an AOT cache. It prints its
-/// address to standard output, sends requests to itself, and exits when standard input closes.
+/// Runs the server once, on free ports and in a given directory, so that the JVM can record an AOT cache. It sends
+/// requests to itself, prints its addresses to standard output, and exits when standard input closes.
+///
+/// The addresses are those of a single member, without and with mutual TLS. With the argument `cluster`, those of three
+/// members of the newest release follow, which use mutual TLS for clients and peers.
 final class TrainingRun {
-    /// What serves a thousand times sooner has failed.
-    private static final long LIMIT_MILLIS = 120_000;
+    /// Ends a run that hangs. An idle machine needs about 15 s.
+    private static final long LIMIT_MILLIS = 300_000;
     private static final int PAUSE_MILLIS = 20;
     private static final int EXIT_FAILED = 1;
+    private static final int CLUSTER_SIZE = 3;
 
     private final int port;
 
@@ -29,13 +38,20 @@ final class TrainingRun {
 
     static void main(String[] args) throws Exception {
         endAfterLimit();
-        var ports = freePorts();
-        var client = "http://127.0.0.1:" + ports[0];
-        var peer = "http://127.0.0.1:" + ports[1];
+        ServerNames.acceptAny();
+        var directory = Path.of(args[0]);
+        TrainingCertificates.generate(directory);
+        var ports = freePorts(3);
+        var clients = url("http", ports.get(0)) + "," + url("https", ports.get(1));
+        var peer = url("http", ports.get(2));
         var flags = List.of(
-                "--data-dir=" + Path.of(args[0]).resolve("data"),
-                "--listen-client-urls=" + client,
-                "--advertise-client-urls=" + client,
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=" + clients,
+                "--advertise-client-urls=" + url("http", ports.get(0)),
+                "--cert-file=" + TrainingCertificates.RSA.certificate(directory),
+                "--key-file=" + TrainingCertificates.RSA.key(directory),
+                "--trusted-ca-file=" + TrainingCertificates.authorities(directory),
+                "--client-cert-auth",
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=default=" + peer);
@@ -43,10 +59,14 @@ final class TrainingRun {
             new Main(DiskMember::start).run(flags, Map.of());
             Runtime.getRuntime().halt(EXIT_FAILED); // nobody asked it to end
         });
-        var trainingRun = new TrainingRun(ports[0]);
+        var trainingRun = new TrainingRun(ports.get(0));
         trainingRun.awaitServing();
         trainingRun.use();
-        System.out.println("127.0.0.1:" + ports[0]);
+        var served = new ArrayList<>(ports.subList(0, 2));
+        if (List.of(args).contains("cluster")) {
+            served.addAll(startCluster(directory));
+        }
+        System.out.println(served.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(" ")));
         System.out.flush();
         System.in.transferTo(OutputStream.nullOutputStream());
         System.exit(0);
@@ -57,12 +77,50 @@ final class TrainingRun {
         limit.execute(() -> Runtime.getRuntime().halt(EXIT_FAILED));
     }
 
-    private static int[] freePorts() throws IOException {
-        var loopback = InetAddress.getLoopbackAddress();
-        try (var one = new ServerSocket(0, 1, loopback);
-                var other = new ServerSocket(0, 1, loopback)) {
-            return new int[] {one.getLocalPort(), other.getLocalPort()};
+    private static List<Integer> freePorts(int count) throws IOException {
+        var sockets = new ArrayList<ServerSocket>();
+        try {
+            while (sockets.size() < count) {
+                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+            }
+            return sockets.stream().map(ServerSocket::getLocalPort).toList();
+        } finally {
+            for (var socket : sockets) {
+                socket.close();
+            }
         }
+    }
+
+    private static URI url(String scheme, int port) {
+        return URI.create(scheme + "://127.0.0.1:" + port);
+    }
+
+    /// Returns the client ports when all members serve. They run until the process exits.
+    private static List<Integer> startCluster(Path directory) throws IOException, InterruptedException {
+        var peerPorts = freePorts(CLUSTER_SIZE);
+        var authorities = TrainingCertificates.authorities(directory);
+        var certificate = TrainingCertificates.EC.certificate(directory);
+        var key = TrainingCertificates.EC.key(directory);
+        var members = new ArrayList<Cetera>();
+        for (int peerPort : peerPorts) {
+            var builder = Cetera.builder()
+                    .name("m" + peerPort)
+                    .dataDir(directory.resolve("m" + peerPort))
+                    .release(MemberBuilder.Release.LATEST)
+                    .clientUrls(url("https", 0))
+                    .clientTls(certificate, key)
+                    .requireClientCertificates(authorities)
+                    .peerUrls(url("https", peerPort))
+                    .peerTls(certificate, key, authorities);
+            peerPorts.forEach(port -> builder.initialMember("m" + port, url("https", port)));
+            members.add(builder.start(_ -> Runtime.getRuntime().halt(EXIT_FAILED)));
+        }
+        var clientPorts = new ArrayList<Integer>();
+        for (var member : members) {
+            member.awaitServing(LIMIT_MILLIS);
+            clientPorts.add(member.clientAddresses().getFirst().getPort());
+        }
+        return clientPorts;
     }
 
     private void awaitServing() throws InterruptedException {

@@ -13,40 +13,51 @@ import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Sends gRPC load to a member for a few seconds during the AOT training run, so that the JVM records the profiles that
+/// Sends gRPC load to the members for a few seconds during the AOT training run, so that the JVM records the profiles
+/// that
 /// later guide compilation. It runs in a separate process, because otherwise the client's paths through the same
 /// libraries would be recorded too.
 final class TrainingLoad {
     private static final long NANOS = TimeUnit.SECONDS.toNanos(6);
     private static final int CLIENTS = 50;
-    private static final int CONNECTIONS = 5;
     private static final int KEYS = 1_000;
     private static final int LIST_KEYS = 50;
     private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
     private TrainingLoad() {}
 
-    /// @param args where the member serves, `host:port`
-    static void main(String[] args) throws InterruptedException, ExecutionException {
+    /// @param args the directory of the certificates, an address without TLS, and addresses with mutual TLS
+    static void main(String[] args) throws InterruptedException, ExecutionException, IOException {
+        var directory = Path.of(args[0]);
+        var secure = List.of(args).subList(2, args.length);
         var channels = new ArrayList<ManagedChannel>();
-        for (int i = 0; i < CONNECTIONS; i++) {
-            channels.add(NettyChannelBuilder.forTarget(args[0]).usePlaintext().build());
+        for (var address : secure) {
+            channels.add(NettyChannelBuilder.forTarget(args[1]).usePlaintext().build());
+            channels.add(connect(address, directory, TrainingCertificates.EC));
+        }
+        for (var channel : channels) {
+            exercise(KVGrpc.newBlockingStub(channel).withWaitForReady(), new SplittableRandom());
         }
         long end = System.nanoTime() + NANOS;
         watch(channels.getFirst());
+        watch(channels.getLast());
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var clients = new ArrayList<Future<?>>();
             for (int i = 0; i < CLIENTS; i++) {
-                var kv = KVGrpc.newBlockingStub(channels.get(i % CONNECTIONS));
+                var kv = KVGrpc.newBlockingStub(channels.get(i % channels.size()));
                 var random = new SplittableRandom(i);
                 clients.add(threads.submit(() -> {
                     while (System.nanoTime() - end < 0) {
@@ -54,11 +65,36 @@ final class TrainingLoad {
                     }
                 }));
             }
+            while (System.nanoTime() - end < 0) {
+                handshake(secure, directory);
+            }
             for (Future<?> client : clients) {
                 client.get();
             }
         }
         channels.forEach(ManagedChannel::shutdownNow);
+    }
+
+    /// Each channel has a new TLS context, so that its handshake resumes no session.
+    private static ManagedChannel connect(String address, Path directory, TrainingCertificates type)
+            throws IOException {
+        var credentials = TlsChannelCredentials.newBuilder()
+                .trustManager(TrainingCertificates.authorities(directory).toFile())
+                .keyManager(
+                        type.certificate(directory).toFile(),
+                        type.key(directory).toFile());
+        return NettyChannelBuilder.forTarget(address, credentials.build()).build();
+    }
+
+    private static void handshake(List<String> addresses, Path directory) throws IOException {
+        for (var address : addresses.subList(0, 2)) {
+            for (var type : TrainingCertificates.values()) {
+                var channel = connect(address, directory, type);
+                KVGrpc.newBlockingStub(channel)
+                        .range(RangeRequest.newBuilder().setKey(key(0)).build());
+                channel.shutdownNow();
+            }
+        }
     }
 
     private static void exercise(KVBlockingStub kv, SplittableRandom random) {
