@@ -30,6 +30,9 @@ public final class ModelCluster {
     /// The events of revision 2 and later.
     private final List<List<Event>> revisions = new ArrayList<>();
 
+    /// The backends of snapshots by revision, which the crash tests need thousands of times.
+    private final SortedMap<Long, byte[]> databases = new TreeMap<>();
+
     /// Commits a transaction: `k=v` is a put, `k=v@7` one with a lease, and `-k` a delete.
     public ModelCluster txn(String... changes) {
         long revision = revision() + 1;
@@ -95,7 +98,11 @@ public final class ModelCluster {
     /// Adds a snapshot of the writer's last revision, and ends the segment.
     BaseSnapshot snapshot(Disk disk, Path directory, BackupWriter writer) throws IOException {
         long revision = writer.committed().end().revision();
-        var database = backend(revision, 0).bytes(DB);
+        var database = databases.get(revision);
+        if (database == null) {
+            database = backend(revision, 0).bytes(DB);
+            databases.put(revision, database);
+        }
         try (var file = new IncomingSnapshot(disk, directory)) {
             file.write(ByteBuffer.wrap(database));
             file.write(ByteBuffer.wrap(SnapshotFile.sha256().digest(database)));

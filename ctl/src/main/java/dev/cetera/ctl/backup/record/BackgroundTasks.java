@@ -204,7 +204,7 @@ final class BackgroundTasks implements AutoCloseable {
         try {
             int deleted = Retention.apply(settings.disk(), settings.directory(), cutoff, settings.warnings());
             if (deleted > 0) {
-                settings.info().accept("deleted " + deleted + " expired files");
+                settings.info().accept("expired files deleted: " + deleted);
             }
         } catch (IOException e) {
             settings.warnings().accept("cannot delete expired files: " + IoErrors.of(e));
