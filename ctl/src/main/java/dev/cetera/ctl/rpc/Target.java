@@ -125,6 +125,13 @@ public record Target(
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, other);
     }
 
+    /// Returns a copy whose limits for requests and responses are at most this size.
+    public Target limitedTo(int bytes) {
+        var lower =
+                new ClientConfig.Limits(Math.min(bytes, limits.sendBytes()), Math.min(bytes, limits.receiveBytes()));
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, lower);
+    }
+
     /// Returns a copy with these credentials alone, or with none.
     public Target as(TransportConfig.@Nullable Login other) {
         return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, other, "", limits);

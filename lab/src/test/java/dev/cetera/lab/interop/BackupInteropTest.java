@@ -77,18 +77,20 @@ class BackupInteropTest {
         client.kv().put("changed", "0");
         client.kv().put("deleted", "0");
         ok(source, "role add early");
-        var backup = evidence.closing(BackupProcess.start(dir, List.of(source), "--hash-interval=100ms"));
+        var backup = evidence.closing(
+                BackupProcess.start(dir, List.of(source), "--hash-interval=100ms", "--max-recv-bytes=600000"));
         backup.awaitRestorable(1, 3);
 
         long lease = client.lease().grant(Duration.ofSeconds(777)).id();
         client.kv().put(Key.of("leased"), Value.of("1"), PutOption.DEFAULTS.withLease(lease));
-        // Deleting these makes one revision of 800 kB, which the member sends in fragments.
+        // Deleting these makes one revision of 800 kB, which the recorder can only receive in fragments.
         for (int i = 0; i < 50; i++) {
             client.kv().put("large/" + i + "k".repeat(16_000), "1");
         }
         client.kv().delete(KeyRange.prefix("large/"));
         client.kv().commit(Txn.of(Op.put("changed", "1"), Op.delete(Key.of("deleted"))));
         backup.awaitRestorable(1, revision(client));
+        assertThat(backup.log()).contains("asking for fragments");
         ok(source, "compaction --physical " + revision(client));
         client.kv().put("changed", "2");
         long target = revision(client);

@@ -76,12 +76,12 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
     }
 
     /// Watches all keys. The stream ends when the member loses its leader.
-    ResponseStream<WatchResponse> watch(long fromRevision) {
+    ResponseStream<WatchResponse> watch(long fromRevision, boolean fragments) {
         var create = WatchCreateRequest.newBuilder()
                 .setKey(ZERO)
                 .setRangeEnd(ZERO)
                 .setStartRevision(fromRevision)
-                .setFragment(true);
+                .setFragment(fragments);
         var request = WatchRequest.newBuilder().setCreateRequest(create).build();
         return ResponseStream.open(rpc, WatchGrpc.getWatchMethod(), Map.of("hasleader", "true"), request);
     }

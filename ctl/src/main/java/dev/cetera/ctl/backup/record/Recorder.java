@@ -15,11 +15,21 @@ import java.util.concurrent.TimeUnit;
 
 /// Follows a cluster through one member at a time, and moves to the next endpoint whenever that member fails, stalls or
 /// loses its leader. One thread calls [#run]; any may call [#stop].
+///
+/// Watch responses are requested whole, because etcd takes quadratic time to fragment one with many events, such as the
+/// delete of a large prefix. After a response that was too large for the heap, the next connection asks for fragments.
 public final class Recorder {
     private static final Duration POLL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
 
     /// A watch that stays silent this long, while the cluster has later revisions, is given up.
     private static final Duration STALL = Duration.ofSeconds(60);
+
+    /// The same with fragments, of which etcd can take minutes to compute one.
+    private static final Duration FRAGMENT_STALL = Duration.ofMinutes(30);
+
+    /// A parsed response takes several times its size.
+    private static final int WHOLE_RESPONSE_BYTES =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 16, 1 << 20, 128 << 20);
 
     private static final long FIRST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 5_000;
@@ -39,6 +49,7 @@ public final class Recorder {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private boolean everAttached;
     private int chain;
+    private boolean fragments;
 
     public Recorder(RecorderSettings settings, RecorderMetrics metrics) {
         this.settings = settings;
@@ -89,7 +100,8 @@ public final class Recorder {
                 if (!everAttached && next == endpoints.size() - 1) {
                     throw new UnavailableException(problem);
                 }
-                settings.warnings().accept(problem);
+                fragments = problem.contains("code = ResourceExhausted");
+                settings.warnings().accept(fragments ? problem + "; asking for fragments" : problem);
             }
             boolean quick = System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
             pauseMillis = quick ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
@@ -101,13 +113,14 @@ public final class Recorder {
 
     private void follow(String endpoint, BackupWriter writer) throws IOException, InterruptedException {
         var target = settings.cluster().at(List.of(endpoint));
-        try (var member = new MemberConnection(target, settings.timeout())) {
+        var limited = fragments ? target : target.limitedTo(WHOLE_RESPONSE_BYTES);
+        try (var member = new MemberConnection(limited, settings.timeout())) {
             leases.forgetRecorded();
             var follower = Follower.attach(member, writer, InstantSource.system(), metrics, leases::seen);
             everAttached = true;
             announce(endpoint, writer);
             boolean reachable = false;
-            try (var watch = member.watch(follower.revision());
+            try (var watch = member.watch(follower.revision(), fragments);
                     var tasks = new BackgroundTasks(settings, target, member, chain, leases, metrics)) {
                 var canceled = receive(watch, follower, tasks, writer);
                 reachable = true;
@@ -168,7 +181,7 @@ public final class Recorder {
             }
             if (received != null || !follower.isBehind()) {
                 progressed = System.nanoTime();
-            } else if (System.nanoTime() - progressed > STALL.toNanos()) {
+            } else if (System.nanoTime() - progressed > (fragments ? FRAGMENT_STALL : STALL).toNanos()) {
                 throw new UnavailableException("the watch has stalled at revision " + follower.revision());
             }
             follower.commitIfDue();
