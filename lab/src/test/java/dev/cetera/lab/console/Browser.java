@@ -7,9 +7,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.openqa.selenium.By;
@@ -26,6 +28,9 @@ import org.openqa.selenium.remote.RemoteWebDriver;
 /// The headless Chromium of the PATH. Every step waits until the page allows it; one that does not succeed leaves a
 /// screenshot. Confined to the test's thread.
 final class Browser implements AutoCloseable {
+    /// Each poll costs the browser processor time that the page needs.
+    private static final Duration POLL_PAUSE = Duration.ofMillis(40);
+
     private final Path directory;
     private final ChromeDriverService service;
     private final RemoteWebDriver driver;
@@ -154,7 +159,15 @@ final class Browser implements AutoCloseable {
 
     void await(String what, Callable<Boolean> condition) {
         try {
-            Await.await(what, Cluster.PATIENCE, condition);
+            Await.await(what, Cluster.PATIENCE, () -> {
+                boolean holds = false;
+                try {
+                    holds = condition.call();
+                    return holds;
+                } finally {
+                    LockSupport.parkNanos(holds ? 0 : POLL_PAUSE.toNanos());
+                }
+            });
         } catch (AssertionError e) {
             try {
                 Files.write(directory.resolve("failure.png"), driver.getScreenshotAs(OutputType.BYTES));
