@@ -62,7 +62,7 @@ final class Browser implements AutoCloseable {
         try {
             driver = new RemoteWebDriver(service.getUrl(), options, false);
         } catch (RuntimeException e) {
-            service.close();
+            service.stop();
             throw e;
         }
     }
@@ -183,8 +183,10 @@ final class Browser implements AutoCloseable {
 
     @Override
     public void close() {
-        try (service) {
+        try {
             driver.quit();
+        } finally {
+            service.stop();
         }
     }
 }
