@@ -86,6 +86,8 @@ class ReleaseChangeInteropTest {
         var joiner = cluster.add("joiner-" + release, leader);
         mixed.awaitListed(joiner);
         mixed.restart(joiner, etcd);
+        // etcd 3.3 accepts no simple token until a restart if a snapshot has enabled its authentication.
+        mixed.replace(joiner, etcd);
         mixed.verifyLeasesAndUsers(joiner);
         cluster.remove(joiner, leader);
         joiner.kill();
