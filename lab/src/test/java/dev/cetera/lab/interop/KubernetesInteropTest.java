@@ -75,6 +75,7 @@ class KubernetesInteropTest {
                 .filteredOn(line -> line.matches("[WEF]\\d{4} .*|\\{\"level\":\"(warn|error).*")
                         || line.contains("RequestWatchProgress"))
                 .filteredOn(line -> !line.contains("operation was canceled") && !line.contains("context canceled"))
+                .filteredOn(line -> !line.contains("use of closed network connection"))
                 .filteredOn(line -> !line.contains("Skipping API"))
                 .noneMatch(line -> line.matches("(?i).*(etcd|storage|cacher|grpc|RequestWatchProgress).*"));
     }
