@@ -89,8 +89,8 @@ class ProxiesInteropTest {
         var member = member("go").start(Program.etcd("3.3"));
         var proxy = grpcProxy(member, "--endpoints-auto-sync-interval=100ms");
         try (var client = Client.connect(proxy.endpoint());
-                var first = client.watch().begin(KeyRange.prefix("k"), WatchOption.DEFAULTS);
-                var second = client.watch().begin(KeyRange.prefix("k"), WatchOption.DEFAULTS)) {
+                var first = client.watch().open(KeyRange.prefix("k"), WatchOption.DEFAULTS);
+                var second = client.watch().open(KeyRange.prefix("k"), WatchOption.DEFAULTS)) {
             await(
                     "one watcher",
                     Cluster.PATIENCE,
