@@ -88,7 +88,7 @@ public final class Proposer {
 
     /// As above.
     ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
     public void propose(
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, callback);
@@ -149,7 +149,7 @@ public final class Proposer {
 
     /// As above.
     ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
     public void proposeInternal(
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         long id = ids.next();
@@ -206,7 +206,7 @@ public final class Proposer {
 
     /// As above.
     ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for whoever leads
+    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
     public long legacy(LongFunction<Request> request, long inTerm) {
         long id = ids.next();
         long deadline = time.nanos() + config.requestTimeoutNanos();
