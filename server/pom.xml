@@ -117,8 +117,8 @@
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>
       <plugin>
-        <!-- Removes the signature from the launcher's copy of bcprov. The JVM would verify it at each start with TLS, and
-             keeps classes of signed jars out of the AOT cache. Only the JCE provider needs it, which Cetera does not use,
+        <!-- Removes the signatures from the launcher's copies of bcprov and bcpkix. The JVM would verify them at each start, and
+             keeps classes of signed jars out of the AOT cache. Only the JCE provider needs one, which Cetera does not use,
              as it does not use that provider's multi-release classes or the tables of post-quantum algorithms. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -136,6 +136,11 @@
                 </zip>
                 <copy file="${project.build.directory}/bcprov-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
                       tofile="${project.build.directory}/lib/bcprov-jdk18on-${bouncycastle.version}.jar"/>
+                <zip destfile="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" compress="false">
+                  <zipfileset src="${org.bouncycastle:bcpkix-jdk18on:jar}" excludes="META-INF/**"/>
+                </zip>
+                <copy file="${project.build.directory}/bcpkix-${bouncycastle.version}.jar" overwrite="true" preservelastmodified="true"
+                      tofile="${project.build.directory}/lib/bcpkix-jdk18on-${bouncycastle.version}.jar"/>
               </target>
             </configuration>
           </execution>
