@@ -1,0 +1,120 @@
+// Command go-load generates load with etcd's newest Go client. `bin/lab compare` drives it.
+//
+// Usage: go-load [-ca FILE -cert FILE -key FILE] ENDPOINT...
+//
+// It runs one command per line of standard input, so that its caller can measure the server between two commands:
+//
+//	connect N                 opens N more connections, one at a time, and reads a key on each
+//	put CLIENTS COUNT MILLIS  writes until COUNT requests are done or MILLIS have passed; 0 is no limit
+//	get CLIENTS COUNT MILLIS  the same with linearizable reads of one key
+//	nodes N                   adds the objects of Kubernetes nodes until there are N
+//	kubernetes MILLIS         sends the traffic of these nodes
+//
+// After each it prints the number of operations, the elapsed seconds and the 99th percentile of the latency in
+// milliseconds. The first failure goes to standard error and ends the program with exit code 1.
+package main
+
+import (
+	"bufio"
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+const dialTimeout = 30 * time.Second
+
+// generator holds the state that one command leaves for the next.
+type generator struct {
+	endpoints   []string
+	tls         transport.TLSInfo
+	connections []*clientv3.Client
+	keys        keySpace
+	cluster     kubernetes
+}
+
+func main() {
+	var g generator
+	flag.StringVar(&g.tls.TrustedCAFile, "ca", "", "CA certificate")
+	flag.StringVar(&g.tls.CertFile, "cert", "", "client certificate")
+	flag.StringVar(&g.tls.KeyFile, "key", "", "private key of the client certificate")
+	flag.Parse()
+	if g.endpoints = flag.Args(); len(g.endpoints) == 0 {
+		fmt.Fprintln(os.Stderr, "usage: go-load [-ca FILE -cert FILE -key FILE] ENDPOINT...")
+		os.Exit(2)
+	}
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		results := newRecorder()
+		if err := g.run(lines.Text(), results); err != nil {
+			fmt.Fprintf(os.Stderr, "%s: %v\n", lines.Text(), err)
+			os.Exit(1)
+		}
+		fmt.Println(results.summary())
+	}
+}
+
+func (g *generator) run(line string, results *recorder) error {
+	name, rest, _ := strings.Cut(line, " ")
+	var args []int
+	for _, word := range strings.Fields(rest) {
+		number, err := strconv.Atoi(word)
+		if err != nil {
+			return err
+		}
+		args = append(args, number)
+	}
+	switch {
+	case name == "connect" && len(args) == 1:
+		return g.connect(args[0], results)
+	case len(g.connections) == 0:
+		return fmt.Errorf("expected connect as the first command")
+	case name == "put" && len(args) == 3:
+		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.put)
+	case name == "get" && len(args) == 3:
+		return closedLoop(g.connections, args[0], args[1], millis(args[2]), results, g.keys.get)
+	case name == "nodes" && len(args) == 1:
+		return g.cluster.grow(g.connections, args[0], results)
+	case name == "kubernetes" && len(args) == 1:
+		return g.cluster.run(g.connections, millis(args[0]), results)
+	}
+	return fmt.Errorf("unknown command or wrong number of arguments")
+}
+
+func millis(count int) time.Duration {
+	return time.Duration(count) * time.Millisecond
+}
+
+// connect gives each connection its own TLS configuration, so that no handshake resumes a session.
+func (g *generator) connect(count int, results *recorder) error {
+	for range count {
+		start := time.Now()
+		endpoint := g.endpoints[len(g.connections)%len(g.endpoints)]
+		config := clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: dialTimeout, Logger: zap.NewNop()}
+		if !g.tls.Empty() {
+			var err error
+			if config.TLS, err = g.tls.ClientConfig(); err != nil {
+				return err
+			}
+		}
+		client, err := clientv3.New(config)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
+		_, err = client.Get(ctx, "absent")
+		cancel()
+		if err != nil {
+			return err
+		}
+		g.connections = append(g.connections, client)
+		results.add(time.Since(start))
+	}
+	return nil
+}
