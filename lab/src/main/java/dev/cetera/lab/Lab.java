@@ -1,6 +1,7 @@
 package dev.cetera.lab;
 
 import dev.cetera.lab.campaign.CampaignCommand;
+import dev.cetera.lab.compare.CompareCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Command;
             BackupLag.class,
             Bench.class,
             CampaignCommand.class,
+            CompareCommand.class,
             Footprint.class,
             FuzzCommand.class,
             Idle.class,

@@ -36,8 +36,8 @@ class ImportsTest {
             peer.codec peer.client peer.api peer.rafthttp
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             training embed
-            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz lab.load
-            lab.micro lab.mutation lab.upgrade lab
+            lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz
+            lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of

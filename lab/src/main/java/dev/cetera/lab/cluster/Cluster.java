@@ -121,6 +121,11 @@ public final class Cluster implements AutoCloseable {
         return this;
     }
 
+    /// Null without TLS.
+    public @Nullable ClusterTls tls() {
+        return clusterTls;
+    }
+
     /// Those that belong to it now.
     public List<Member> members() {
         return List.copyOf(members);

@@ -1,5 +1,6 @@
 package dev.cetera.lab.cluster;
 
+import dev.cetera.training.TrainingCertificates;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -17,15 +18,28 @@ import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.bouncycastle.operator.OperatorCreationException;
 
 /// The certificate that all members and clients of a cluster use for mutual TLS. Immutable, though the files may
 /// change.
 ///
 /// @param authority the PEM file of the issuing CA
 /// @param certificate the PEM file of the certificate, valid for `127.0.0.1` and for both server and client use
-/// @param key its elliptic-curve private key, in PKCS#8
+/// @param key its private key, in PKCS#8
 public record ClusterTls(Path authority, Path certificate, Path key) {
     private static final char[] NO_PASSWORD = {};
+
+    /// Generates temporary files with an RSA key of 2,048 bits, which is what kubeadm issues by default.
+    public static ClusterTls generateRsa(Path directory) throws IOException {
+        try {
+            TrainingCertificates.generate(directory);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IllegalStateException("cannot generate certificates", e);
+        }
+        var type = TrainingCertificates.RSA;
+        return new ClusterTls(
+                TrainingCertificates.authorities(directory), type.certificate(directory), type.key(directory));
+    }
 
     /// What a member is started with.
     List<String> flags() {
@@ -40,7 +54,8 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
                 "--peer-client-cert-auth");
     }
 
-    SslContext forGrpc() {
+    /// Returns a context for gRPC clients.
+    public SslContext forGrpc() {
         try {
             return GrpcSslContexts.forClient()
                     .trustManager(authority.toFile())
@@ -62,7 +77,8 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
                             .strip());
             store.setKeyEntry(
                     "own",
-                    KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der)),
+                    KeyFactory.getInstance(read(certificate).getPublicKey().getAlgorithm())
+                            .generatePrivate(new PKCS8EncodedKeySpec(der)),
                     NO_PASSWORD,
                     new Certificate[] {read(certificate)});
             var trust = TrustManagerFactory.getInstance("PKIX");

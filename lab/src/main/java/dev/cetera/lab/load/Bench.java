@@ -66,7 +66,8 @@ public final class Bench implements Callable<Integer> {
 
     @Option(
             names = "--rounds",
-            description = "Number of rounds, each on fresh data; the servers alternate going first (default:"
+            description = "Number of rounds, each on fresh data; the servers alternate going first. More than one"
+                    + " adds a table of medians and ranges (default:"
                     + " ${DEFAULT-VALUE}).")
     private int rounds = 1;
 
@@ -106,6 +107,14 @@ public final class Bench implements Callable<Integer> {
             names = "--members",
             description = "Members in the started cluster, all on this machine (default: ${DEFAULT-VALUE}).")
     private int members = 1;
+
+    @Option(names = "--tls", description = "Use mutual TLS for clients and peers, with RSA keys of 2,048 bits.")
+    private boolean tls;
+
+    @Option(
+            names = "--cold",
+            description = "With --total, measure from the first request after the start: do not write the keys first.")
+    private boolean cold;
 
     @Mixin
     private DatasetOptions datasetOptions = new DatasetOptions(100_000);
@@ -190,6 +199,9 @@ public final class Bench implements Callable<Integer> {
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(Report.table(results.inOrder()));
+        if (rounds > 1) {
+            out.print("\n" + Report.medians(results.rounds));
+        }
         out.flush();
         if (plot != null) {
             Plot.write(plot, caption, results.inOrder());
@@ -200,6 +212,13 @@ public final class Bench implements Callable<Integer> {
     private void checkTogether() {
         if (!endpoints.isEmpty() && serverOptions.several()) {
             throw new IllegalArgumentException("--against starts both servers itself; it does not go with --endpoints");
+        }
+        if (!endpoints.isEmpty() && tls) {
+            throw new IllegalArgumentException(
+                    "--tls generates the server's certificates; it does not go with --endpoints");
+        }
+        if (cold && total == 0) {
+            throw new IllegalArgumentException("--cold: expected --total as well");
         }
         if (members < 1) {
             throw new IllegalArgumentException("--members " + members + ": expected at least 1");
@@ -236,9 +255,10 @@ public final class Bench implements Callable<Integer> {
                 : "servers " + String.join(",", endpoints);
         return String.format(
                 Locale.ROOT,
-                "%d clients on %d connections, %d-byte keys, %d-byte values, %d keys, %s; %s; %d processors, %s %s",
+                "%d clients on %d %sconnections, %d-byte keys, %d-byte values, %d keys, %s; %s; %d processors, %s %s",
                 settings.clients(),
                 settings.connections(),
+                tls ? "TLS " : "",
                 settings.keySize(),
                 settings.valueSize(),
                 settings.keys(),
@@ -253,19 +273,27 @@ public final class Bench implements Callable<Integer> {
 
     private void runStarted(Program program, Trial trial, List<Row> chosen, Results results)
             throws IOException, InterruptedException {
-        serverOptions.fresh(members, cluster -> {
+        ServerOptions.Use use = cluster -> {
             cluster.start(Collections.nCopies(members, program));
             var target = new Target(
                     program.name(),
                     cluster.members().stream().map(Member::endpoint).toList(),
-                    cluster.members().stream().map(Member::pid).toList());
+                    cluster.members().stream().map(Member::pid).toList(),
+                    cluster.tls());
             runAll(target, trial, chosen, results);
-        });
+        };
+        if (tls) {
+            serverOptions.freshWithTls(members, use);
+        } else {
+            serverOptions.fresh(members, use);
+        }
     }
 
     private void runAll(Target target, Trial trial, List<Row> chosen, Results results)
             throws IOException, InterruptedException {
-        trial.fill(target);
+        if (!cold) {
+            trial.fill(target);
+        }
         Duration warmUp = chosen.getFirst().settings().warmUp();
         for (Row row : chosen) {
             Result result = trial.run(target, row, warmUp);
@@ -284,8 +312,10 @@ public final class Bench implements Callable<Integer> {
 
     private static final class Results {
         private final Map<Key, Result> byKey = new LinkedHashMap<>();
+        private final List<Result> rounds = new ArrayList<>();
 
         void add(Result result) {
+            rounds.add(result);
             byKey.merge(new Key(result.server(), result.workload()), result, Result::and);
         }
 

@@ -1,5 +1,6 @@
 package dev.cetera.lab.load;
 
+import dev.cetera.lab.cluster.ClusterTls;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -28,24 +29,31 @@ final class Connections implements AutoCloseable {
 
     /// On the threads that all connections of this process share.
     Connections(List<String> endpoints, int count) {
-        this(endpoints, count, null);
+        this(endpoints, count, null, null);
+    }
+
+    /// The same, with TLS if the target has it.
+    static Connections to(Trial.Target target, int count) {
+        return new Connections(target.endpoints(), count, null, target.tls());
     }
 
     /// With a thread of their own, so that their answers don't wait for what other connections bring.
     static Connections apart(List<String> endpoints, int count) {
         var thread = new DefaultThreadFactory("apart", true);
-        return new Connections(endpoints, count, new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory()));
+        return new Connections(
+                endpoints, count, new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory()), null);
     }
 
-    private Connections(List<String> endpoints, int count, @Nullable EventLoopGroup own) {
+    private Connections(List<String> endpoints, int count, @Nullable EventLoopGroup own, @Nullable ClusterTls tls) {
         this.own = own;
         for (int i = 0; i < count; i++) {
-            URI endpoint = parse(endpoints.get(i % endpoints.size()));
+            String url = endpoints.get(i % endpoints.size());
+            URI endpoint = tls == null ? parse(url) : URI.create(url);
             var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort());
             if (own != null) {
                 builder.eventLoopGroup(own).channelType(NioSocketChannel.class);
             }
-            channels.add(builder.usePlaintext()
+            channels.add((tls == null ? builder.usePlaintext() : builder.sslContext(tls.forGrpc()))
                     .directExecutor()
                     .disableRetry()
                     .maxInboundMessageSize(MAX_ANSWER_BYTES)

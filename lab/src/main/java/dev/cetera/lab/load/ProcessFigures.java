@@ -11,7 +11,7 @@ import java.util.List;
 ///
 /// @param cpuNanos time on a processor since the process began, in its own code and in the kernel for it
 /// @param peakBytes most memory that was resident at once since [#forgetPeak]
-record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
+public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
     /// The kernel counts a hundred ticks a second towards programs, whatever its own clock does.
     private static final long NANOS_PER_TICK = 10_000_000;
 
@@ -38,7 +38,7 @@ record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) {
     }
 
     /// The sums of several; peaks need not have been at the same moment.
-    static ProcessFigures ofAll(List<Long> pids) throws IOException {
+    public static ProcessFigures ofAll(List<Long> pids) throws IOException {
         var sum = new ProcessFigures(0, 0, 0);
         for (long pid : pids) {
             ProcessFigures one = of(pid);

@@ -1,5 +1,8 @@
 package dev.cetera.lab.load;
 
+import dev.cetera.lab.stats.Figures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +34,18 @@ final class Report {
                             Locale.ROOT, "errors: %s %s: %d x %s%n", result.server(), result.workload(), count, what)));
         }
         return out.toString();
+    }
+
+    /// Returns the medians and ranges of results that repeat the same workloads.
+    static String medians(List<Result> rounds) {
+        var figures = new Figures(rounds.stream().map(Result::server).distinct().toList());
+        for (Result r : rounds) {
+            figures.add(new Figure(r.workload() + ": per second", Better.HIGHER), r.server(), r.perSecond());
+            figures.add(new Figure(r.workload() + ": p99 in ms", Better.LOWER), r.server(), r.millisAt(99));
+            var cpu = new Figure(r.workload() + ": CPU per operation, µs", Better.LOWER);
+            figures.add(cpu, r.server(), r.serverMicrosPerOperation());
+        }
+        return figures.table();
     }
 
     /// What the columns are. The load's own processor time tells how fast a server could be at most that shares the

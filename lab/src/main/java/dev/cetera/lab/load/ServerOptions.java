@@ -1,6 +1,7 @@
 package dev.cetera.lab.load;
 
 import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,21 +19,21 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// The options that select the servers to compare and the location of their data.
-final class ServerOptions {
+public final class ServerOptions {
     /// A long run of puts must not end at the default quota.
     private static final String ROOM = "--quota-backend-bytes=8589934592";
 
     @Option(
             names = "--server",
             paramLabel = "PROGRAM",
-            description = "Server to start: cetera, etcd, or the path of a program that accepts etcd's flags (default:"
-                    + " ${DEFAULT-VALUE}).")
+            description = "Server to start: cetera, etcd, a release such as etcd-3.7, or the path of a program that"
+                    + " accepts etcd's flags (default: ${DEFAULT-VALUE}).")
     private String server = "cetera";
 
     @Option(
             names = "--against",
             paramLabel = "PROGRAM",
-            description = "A second server to compare with, for example: --against etcd.")
+            description = "A second server to compare with, for example: --against etcd-3.7.")
     private @Nullable String against;
 
     @Option(
@@ -46,17 +47,17 @@ final class ServerOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    ServerOptions() {
+    public ServerOptions() {
         this(Program::named);
     }
 
-    /// @param named what a name on the command line stands for
-    ServerOptions(Function<String, Program> named) {
+    /// `named` resolves a program name of the command line.
+    public ServerOptions(Function<String, Program> named) {
         this.named = named;
     }
 
     /// What is done with a cluster that is not started yet.
-    interface Use {
+    public interface Use {
         void of(Cluster cluster) throws IOException, InterruptedException;
     }
 
@@ -67,7 +68,7 @@ final class ServerOptions {
     /// One or two.
     ///
     /// @throws ParameterException when a program is to be compared with itself
-    List<Program> programs() {
+    public List<Program> programs() {
         if (server.equals(against)) {
             throw new ParameterException(
                     Objects.requireNonNull(command).commandLine(),
@@ -85,9 +86,19 @@ final class ServerOptions {
     }
 
     /// Gives `use` the members of a new cluster with fresh directories, which are gone afterwards.
-    void fresh(int members, Use use) throws IOException, InterruptedException {
+    public void fresh(int members, Use use) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
         try (Cluster cluster = Cluster.of(root, members, ROOM)) {
+            use.of(cluster);
+        } finally {
+            deleteTree(root);
+        }
+    }
+
+    /// The same with mutual TLS for clients and peers.
+    public void freshWithTls(int members, Use use) throws IOException, InterruptedException {
+        Path root = Files.createTempDirectory(dir, "cetera-lab-");
+        try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, ROOM)) {
             use.of(cluster);
         } finally {
             deleteTree(root);

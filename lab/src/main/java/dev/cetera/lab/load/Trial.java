@@ -5,18 +5,29 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.lab.cluster.ClusterTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /// One workload on one server: warm up, measure, let what is in flight come back.
 final class Trial {
     /// A server to try.
     ///
     /// @param pids its processes, where they are on this machine and known
-    record Target(String name, List<String> endpoints, List<Long> pids) {
+    /// @param tls null without TLS
+    record Target(
+            String name,
+            List<String> endpoints,
+            List<Long> pids,
+            @Nullable ClusterTls tls) {
+        Target(String name, List<String> endpoints, List<Long> pids) {
+            this(name, endpoints, pids, null);
+        }
+
         Target {
             endpoints = List.copyOf(endpoints);
             pids = List.copyOf(pids);
@@ -38,7 +49,7 @@ final class Trial {
 
     /// Writes every key of the key space, so that reads find something.
     void fill(Target target) {
-        try (var connections = new Connections(target.endpoints(), 1)) {
+        try (var connections = Connections.to(target, 1)) {
             var kv = KVGrpc.newBlockingStub(connections.channel(0));
             ByteString value = Workload.value(settings);
             for (int key = 0; key < settings.keys(); ) {
@@ -59,8 +70,7 @@ final class Trial {
     /// @param warmUp under load, before it counts
     Result run(Target target, Row row, Duration warmUp) throws IOException, InterruptedException {
         try (var later = Meter.timer();
-                var connections =
-                        new Connections(target.endpoints(), row.settings().connections())) {
+                var connections = Connections.to(target, row.settings().connections())) {
             var meter = new Meter(settings.total() == 0 ? Long.MAX_VALUE : settings.total(), later);
             try (Load load = row.workload().open(row.settings(), connections, meter)) {
                 return measure(target, row, warmUp, meter, load);

@@ -10,6 +10,7 @@ import dev.cetera.client.Op;
 import dev.cetera.client.PutOption;
 import dev.cetera.client.Txn;
 import dev.cetera.client.Value;
+import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
@@ -201,7 +202,7 @@ class BackupInteropTest {
         var cluster = evidence.closing(Cluster.encrypted(tls, dir, 1));
         var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         var member = cluster.start(List.of(cetera)).member(0);
-        var api = evidence.closing(new ApiServer(dir, authority, signed, member.endpoint()));
+        var api = evidence.closing(new ApiServer(dir, tls, member.endpoint()));
         String[] files = {"--cacert=" + authority.file(), "--cert=" + signed.certificate(), "--key=" + signed.key()};
         var backup = evidence.closing(BackupProcess.start(dir, List.of(member), files));
         backup.awaitRestorable(1, 1);

@@ -2,6 +2,7 @@ package dev.cetera.lab.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
@@ -29,8 +30,9 @@ class KubernetesInteropTest {
     void listsComeFromTheCacheAndASecondMemberJoinsAsALearner() throws Exception {
         var authority = new TestAuthority(evidence.directory(), "etcd-ca");
         var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
         var cluster = evidence.closing(Cluster.encrypted(
-                new ClusterTls(authority.file(), signed.certificate(), signed.key()),
+                tls,
                 evidence.directory(),
                 1,
                 "--snapshot-count=10000",
@@ -39,7 +41,7 @@ class KubernetesInteropTest {
         var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         cluster.start(List.of(cetera));
         var first = cluster.member(0);
-        var api = evidence.closing(new ApiServer(evidence.directory(), authority, signed, first.endpoint()));
+        var api = evidence.closing(new ApiServer(evidence.directory(), tls, first.endpoint()));
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> create(api, "object-0") == 201);
         for (int i = 1; i < OBJECTS; i++) {

@@ -41,4 +41,20 @@ class LoadInteropTest {
             assertThat(Long.parseLong(line.split(",", -1)[2])).as(line).isPositive();
         });
     }
+
+    @Test
+    void aColdRunWithTlsSendsExactlyTheTotal(@TempDir Path dir) throws Exception {
+        Path csv = dir.resolve("results.csv");
+        var told = Commands.run(
+                new Bench(Commands.contenders()),
+                "put@8",
+                "--tls",
+                "--cold",
+                "--total=200",
+                "--dir=" + dir,
+                "--csv=" + csv);
+
+        assertThat(told.code()).isZero();
+        assertThat(Files.readAllLines(csv).getLast()).startsWith("put@8,cetera,200,");
+    }
 }

@@ -42,6 +42,13 @@ class ReportTest {
     }
 
     @Test
+    void roundsHaveMediansAndRanges() {
+        var slower = result("cetera", 1_000, 1_000_000, new TreeMap<>());
+        assertThat(Report.medians(List.of(ours, theirs, theirs, slower)))
+                .contains("| put: per second | 1,500 (1,000 to 2,000) | 1,000 (1,000 to 1,000) | 1.5 |");
+    }
+
+    @Test
     void csvHasOneLineForEachResultUnderItsHead(@TempDir Path dir) throws Exception {
         Path file = dir.resolve("results.csv");
         Report.writeCsv(file, List.of(ours, theirs));

@@ -3,11 +3,11 @@ package dev.cetera.lab.interop.packaging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
+import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
-import dev.cetera.lab.interop.ApiServer;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestAuthority;
@@ -98,12 +98,12 @@ class ChartInteropTest {
     private ApiServer apiServer() throws Exception {
         var authority = new TestAuthority(evidence.directory(), "ca");
         var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var store = evidence.closing(Cluster.encrypted(
-                new ClusterTls(authority.file(), signed.certificate(), signed.key()), evidence.directory(), 1));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var store = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1));
         store.start(List.of(Program.etcd("3.6")));
-        var api = evidence.closing(new ApiServer(
-                evidence.directory(), authority, signed, store.member(0).endpoint()));
-        Files.writeString(evidence.directory().resolve("kubeconfig"), api.kubeconfig(authority));
+        var api = evidence.closing(
+                new ApiServer(evidence.directory(), tls, store.member(0).endpoint()));
+        Files.writeString(evidence.directory().resolve("kubeconfig"), api.kubeconfig());
         api.awaitReady();
         return api;
     }

@@ -1,9 +1,6 @@
-package dev.cetera.lab.interop;
+package dev.cetera.lab.cluster;
 
-import dev.cetera.lab.cluster.Ports;
-import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
-import dev.cetera.tls.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -11,17 +8,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 
 /// A real kube-apiserver on loopback, and an HTTP client with full permissions for it.
 public final class ApiServer implements AutoCloseable {
     private static final String TOKEN = "test-token";
 
+    private final ClusterTls tls;
     private final Process process;
     private final Path log;
     private final String url;
@@ -29,49 +23,38 @@ public final class ApiServer implements AutoCloseable {
 
     /// Starts it.
     ///
-    /// @param signed the certificate for its own port and for the store
-    public ApiServer(Path directory, TestAuthority authority, TestAuthority.Signed signed, String store)
-            throws IOException, GeneralSecurityException {
+    /// @param tls the certificate for its own port and for the store
+    public ApiServer(Path directory, ClusterTls tls, String store) throws IOException {
+        this.tls = tls;
         int port;
         try (var free = Ports.hold()) {
             port = free.getLocalPort();
         }
         url = "https://127.0.0.1:" + port;
         log = directory.resolve("kube-apiserver.log");
-        http = HttpClient.newBuilder().sslContext(trusting(authority)).build();
+        http = HttpClient.newBuilder().sslContext(tls.forHttp()).build();
         var tokens = Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,1,system:masters\n");
         process = new ProcessBuilder(
                         ReferencePrograms.path("kubernetes-server", "kube-apiserver")
                                 .toString(),
                         "--etcd-servers=" + store,
-                        "--etcd-cafile=" + authority.file(),
-                        "--etcd-certfile=" + signed.certificate(),
-                        "--etcd-keyfile=" + signed.key(),
+                        "--etcd-cafile=" + tls.authority(),
+                        "--etcd-certfile=" + tls.certificate(),
+                        "--etcd-keyfile=" + tls.key(),
                         "--bind-address=127.0.0.1",
                         "--advertise-address=127.0.0.1",
                         "--endpoint-reconciler-type=none",
                         "--secure-port=" + port,
-                        "--tls-cert-file=" + signed.certificate(),
-                        "--tls-private-key-file=" + signed.key(),
+                        "--tls-cert-file=" + tls.certificate(),
+                        "--tls-private-key-file=" + tls.key(),
                         "--token-auth-file=" + tokens,
                         "--service-account-issuer=https://kubernetes.default.svc",
-                        "--service-account-key-file=" + signed.certificate(),
-                        "--service-account-signing-key-file=" + signed.key(),
+                        "--service-account-key-file=" + tls.certificate(),
+                        "--service-account-signing-key-file=" + tls.key(),
                         "--service-cluster-ip-range=10.96.0.0/24")
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-    }
-
-    private static SSLContext trusting(TestAuthority authority) throws IOException, GeneralSecurityException {
-        var roots = KeyStore.getInstance(KeyStore.getDefaultType());
-        roots.load(null, null);
-        roots.setCertificateEntry("ca", authority.certificate());
-        var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(roots);
-        var context = SSLContext.getInstance("TLS");
-        context.init(null, trust.getTrustManagers(), null);
-        return context;
     }
 
     public void awaitReady() throws IOException {
@@ -95,7 +78,7 @@ public final class ApiServer implements AutoCloseable {
                 .body();
     }
 
-    Stream<String> watch(String path) throws IOException, InterruptedException {
+    public Stream<String> watch(String path) throws IOException, InterruptedException {
         return http.send(request(path).build(), HttpResponse.BodyHandlers.ofLines())
                 .body();
     }
@@ -110,16 +93,16 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /// Returns a configuration for clients such as Helm.
-    public String kubeconfig(TestAuthority authority) {
+    public String kubeconfig() {
         return """
                 current-context: test
                 contexts: [{name: test, context: {cluster: test, user: admin}}]
                 clusters: [{name: test, cluster: {server: "%s", certificate-authority: "%s"}}]
                 users: [{name: admin, user: {token: %s}}]
-                """.formatted(url, authority.file(), TOKEN);
+                """.formatted(url, tls.authority(), TOKEN);
     }
 
-    String log() throws IOException {
+    public String log() throws IOException {
         return Files.readString(log);
     }
 

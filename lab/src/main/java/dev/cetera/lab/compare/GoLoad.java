@@ -1,0 +1,72 @@
+package dev.cetera.lab.compare;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/// A process of `lab/reference/etcd-3.7/go-load`, which documents the commands. Unlike a generator on the JVM it has no
+/// warm-up of its own, which would distort a server's first seconds. Not thread-safe.
+final class GoLoad implements AutoCloseable {
+    private final Cluster cluster;
+    private final Process process;
+
+    /// The result of one command.
+    ///
+    /// @param cpuSeconds of all members together
+    record Outcome(long operations, double seconds, double p99Millis, double cpuSeconds) {
+        double perSecond() {
+            return operations / seconds;
+        }
+
+        double cpuMicrosPerOperation() {
+            return cpuSeconds * 1e6 / operations;
+        }
+    }
+
+    GoLoad(Cluster cluster) throws IOException {
+        this.cluster = cluster;
+        var command = new ArrayList<>(
+                List.of(ReferencePrograms.path("go-load", "go-load").toString()));
+        var tls = cluster.tls();
+        if (tls != null) {
+            command.addAll(List.of("-ca=" + tls.authority(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
+        }
+        cluster.members().stream().map(Member::endpoint).forEach(command::add);
+        process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    /// Runs one command to its end.
+    ///
+    /// @throws IOException if a request failed, which also ends the process
+    Outcome run(String name, long... arguments) throws IOException {
+        var line = new StringBuilder(name);
+        for (long argument : arguments) {
+            line.append(' ').append(argument);
+        }
+        double before = Run.cpuSeconds(cluster);
+        var commands = process.outputWriter(StandardCharsets.UTF_8);
+        commands.write(line + "\n");
+        commands.flush();
+        var result = process.inputReader(StandardCharsets.UTF_8).readLine();
+        if (result == null) {
+            throw new IOException("go-load failed at \"" + line + "\"; the reason is on standard error");
+        }
+        var fields = result.split(" ", -1);
+        return new Outcome(
+                Long.parseLong(fields[0]),
+                Double.parseDouble(fields[1]),
+                Double.parseDouble(fields[2]),
+                Run.cpuSeconds(cluster) - before);
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

@@ -1,0 +1,65 @@
+package dev.cetera.lab.compare;
+
+import java.io.IOException;
+
+/// Puts and gets of 256-byte values, from the first request after a start to the warm state. Stateless.
+final class KeyValueSuite {
+    private static final int CLIENTS = 1_000;
+    private static final int CONNECTIONS = 100;
+    private static final int FIRST_CONNECTIONS = 65;
+    private static final int FIRST_PUTS = 50_000;
+    private static final int MEASURE_MILLIS = 4_000;
+
+    /// Per member, because each compiles the same code on the shared cores.
+    private static final int WARM_UP_MILLIS = 15_000;
+
+    private KeyValueSuite() {}
+
+    static void cold(Run run) throws IOException, InterruptedException {
+        try (var load = new GoLoad(run.cluster())) {
+            firstRequests(run, load);
+        }
+    }
+
+    static void coldAndWarm(Run run) throws IOException, InterruptedException {
+        try (var load = new GoLoad(run.cluster())) {
+            firstRequests(run, load);
+            load.run("put", CLIENTS, run.scaled(FIRST_PUTS), 0);
+            run.cost("memory with 100,000 keys, MB", run.residentMegabytes());
+            long warmUp = (long) WARM_UP_MILLIS * run.cluster().members().size();
+            var puts = warm(run, load, "put", CLIENTS, warmUp);
+            run.capacity("warm puts per second", puts.perSecond());
+            run.cost("CPU per warm put, µs", puts.cpuMicrosPerOperation());
+            var gets = warm(run, load, "get", CLIENTS, warmUp / 3);
+            run.capacity("warm gets per second", gets.perSecond());
+            run.cost("CPU per warm get, µs", gets.cpuMicrosPerOperation());
+            run.capacity(
+                    "one client's puts per second",
+                    warm(run, load, "put", 1, warmUp / 5).perSecond());
+        }
+    }
+
+    private static void firstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
+        // A JVM still compiles for a moment after it has begun to serve.
+        run.idle(1_000);
+        run.cost("CPU to start, s", Run.cpuSeconds(run.cluster()));
+        run.cost("memory when idle, MB", run.residentMegabytes());
+        var connections = load.run("connect", FIRST_CONNECTIONS);
+        if (run.cluster().tls() != null) {
+            run.cost("CPU for the first 65 connections, s", connections.cpuSeconds());
+        }
+        load.run("connect", CONNECTIONS - FIRST_CONNECTIONS);
+        var puts = load.run("put", CLIENTS, run.scaled(FIRST_PUTS), 0);
+        run.capacity("first 50,000 puts, per second", puts.perSecond());
+        run.cost("first 50,000 puts, p99 in ms", puts.p99Millis());
+    }
+
+    /// etcd has no JIT compiler, and so gets no warm-up.
+    private static GoLoad.Outcome warm(Run run, GoLoad load, String operation, int clients, long warmUpMillis)
+            throws IOException {
+        if (!run.isEtcd()) {
+            load.run(operation, clients, 0, run.scaled(warmUpMillis));
+        }
+        return load.run(operation, clients, 0, run.scaled(MEASURE_MILLIS));
+    }
+}

@@ -1,0 +1,53 @@
+package dev.cetera.lab.compare;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.ProcessFigures;
+import dev.cetera.lab.stats.Figures.Better;
+import dev.cetera.lab.stats.Figures.Figure;
+import java.io.IOException;
+import java.util.function.ObjDoubleConsumer;
+
+/// One run of a suite on one server. Not thread-safe.
+///
+/// @param cluster has just become healthy
+/// @param scale the factor for all request counts and durations
+record Run(Program program, Cluster cluster, double scale, ObjDoubleConsumer<Figure> results) {
+    /// Go's etcd, as opposed to a build of Cetera.
+    boolean isEtcd() {
+        return program.name().startsWith("etcd");
+    }
+
+    long scaled(long amount) {
+        return Math.max(1, Math.round(amount * scale));
+    }
+
+    void idle(long millis) throws InterruptedException {
+        Thread.sleep(scaled(millis));
+    }
+
+    /// Records a figure of which more is better.
+    void capacity(String name, double value) {
+        results.accept(new Figure(name, Better.HIGHER), value);
+    }
+
+    /// Records a figure of which less is better.
+    void cost(String name, double value) {
+        results.accept(new Figure(name, Better.LOWER), value);
+    }
+
+    /// The average of the members.
+    double residentMegabytes() throws IOException {
+        return figures(cluster).residentBytes() / 1e6 / cluster.members().size();
+    }
+
+    /// The sum over the members' current processes.
+    static double cpuSeconds(Cluster cluster) throws IOException {
+        return figures(cluster).cpuNanos() / 1e9;
+    }
+
+    private static ProcessFigures figures(Cluster cluster) throws IOException {
+        return ProcessFigures.ofAll(cluster.members().stream().map(Member::pid).toList());
+    }
+}

@@ -1,0 +1,45 @@
+package dev.cetera.lab.compare;
+
+import java.io.IOException;
+import java.util.Locale;
+
+/// A kind of cluster and the measurements that are taken on it.
+enum Suite {
+    ONE("1 member", 1, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
+    THREE("3 members", 3, Security.PLAINTEXT, KeyValueSuite::coldAndWarm),
+    ONE_TLS("1 member, TLS", 1, Security.MUTUAL_TLS, KeyValueSuite::cold),
+    THREE_TLS("3 members, TLS", 3, Security.MUTUAL_TLS, KeyValueSuite::cold),
+    NODES("Kubernetes traffic, TLS", 1, Security.MUTUAL_TLS, NodesSuite::measure),
+    APISERVER("kube-apiserver, TLS", 1, Security.MUTUAL_TLS, ApiServerSuite::measure),
+    CLI("Command line", 1, Security.PLAINTEXT, CommandLineSuite::measure),
+    CLI_TLS("Command line, TLS", 1, Security.MUTUAL_TLS, CommandLineSuite::measure);
+
+    enum Security {
+        PLAINTEXT,
+        MUTUAL_TLS
+    }
+
+    interface Measurement {
+        void take(Run run) throws IOException, InterruptedException;
+    }
+
+    final String title;
+    final int members;
+    final Security security;
+
+    @SuppressWarnings("ImmutableEnumChecker") // references to static methods
+    final Measurement measurement;
+
+    Suite(String title, int members, Security security, Measurement measurement) {
+        this.title = title;
+        this.members = members;
+        this.security = security;
+        this.measurement = measurement;
+    }
+
+    /// The name on the command line.
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

@@ -1,0 +1,5 @@
+/// `bin/lab compare`: the measurements of docs/performance.md, with load from Go programs. Start at [CompareCommand].
+@NullMarked
+package dev.cetera.lab.compare;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,31 @@
+package dev.cetera.lab.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.load.ServerOptions;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/// Checks that the suites produce figures. It does not judge them.
+@Tag("interop")
+class CompareInteropTest {
+    @Test
+    void theGoClientAndTheCommandLineAreMeasured(@TempDir Path dir) {
+        var out = new StringWriter();
+        int code = new CommandLine(new CompareCommand(new ServerOptions(_ -> Program.underTest())))
+                .setOut(new PrintWriter(out))
+                .execute("one", "nodes", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
+
+        assertThat(code).isZero();
+        assertThat(out.toString().lines().skip(2))
+                .hasSize(12)
+                .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
+                .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
+    }
+}
