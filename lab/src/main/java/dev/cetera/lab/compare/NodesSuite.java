@@ -25,7 +25,16 @@ final class NodesSuite {
             for (int step = 0; step < MAX_STEPS && failures < FAILURES_IN_A_ROW; step++) {
                 long nodes = run.scaled(Math.round(FIRST_NODES * Math.pow(GROWTH, step)));
                 load.run("nodes", nodes);
-                if (load.run("kubernetes", run.scaled(STEP_MILLIS)).p99Millis() < MAX_P99_MILLIS) {
+                double p99Millis;
+                try {
+                    p99Millis = load.run("kubernetes", run.scaled(STEP_MILLIS)).p99Millis();
+                } catch (IOException failed) {
+                    if (step == 0) {
+                        throw failed;
+                    }
+                    break; // an overloaded server refuses requests; go-load has printed the error
+                }
+                if (p99Millis < MAX_P99_MILLIS) {
                     highest = nodes;
                     failures = 0;
                 } else {
