@@ -3,11 +3,7 @@
 
 # For a program that compiles while it serves, or measures.
 sparing_compiler=(
-  # What the compiler does for loops is for numbers: ours copy and compare by the JVM's own routines, and each version of a
-  # loop takes as long to compile as all that is inlined in it. A third less of the compiler's time, and puts are no slower.
-  -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination
-  -XX:-UseProfiledLoopPredicate
-  # Long methods are called, not inlined: a third less again, for some percent of each request from then on.
+  # Less inlining of long methods: about 40% less C2 time, for a few percent of each request from then on.
   -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
 )
 
@@ -20,6 +16,8 @@ g1_tuning=(
   -XX:InitiatingHeapOccupancyPercent=60
   # Shorter pauses than it would make.
   -XX:MaxGCPauseMillis=50
+  # A member has no classes to unload, and searching for them makes each remark pause ten times as long.
+  -XX:-ClassUnloadingWithConcurrentMark
   # It begins with little, not with a share of the machine, and takes and gives back in small steps: by the default, 4 MiB
   # on a machine of 24 GiB, a member took half as much memory again for the same puts. A value of 1 MB is also
   # never copied then. The least size stands there because an -Xms of JAVA_TOOL_OPTIONS would set it above the first one,

@@ -200,7 +200,7 @@ class ScriptsTest {
         withPrintingJdk(25);
         for (var option : new String[] {"-XX:+UseG1GC", "-XX:+UseMaximumCompactionOnSystemGC"}) {
             assertThat(launch("JAVA_TOOL_OPTIONS=" + option, "cetera"))
-                    .contains("-XX:+UseG1GC", "-XX:G1HeapRegionSize=1m", "-XX:LoopUnrollLimit=0");
+                    .contains("-XX:+UseG1GC", "-XX:G1HeapRegionSize=1m", "-XX:FreqInlineSize=100");
         }
     }
 
@@ -209,7 +209,7 @@ class ScriptsTest {
         withPrintingJdk(26);
         assertThat(launch("", "cetera") + launch("", "lab bench"))
                 .contains("-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
-                .doesNotContain("Experimental", "-XX:G1", "LoopUnroll", "CompactObjectHeaders", "TrimNative");
+                .doesNotContain("Experimental", "-XX:G1", "FreqInlineSize", "CompactObjectHeaders", "TrimNative");
     }
 
     @Test
