@@ -281,14 +281,16 @@ rehearse_ctl_at() {
 # Starts a member, and also a cluster if $1 is "cluster", in one JVM with option $2. Calls $3 with the directory of their
 # certificates and their addresses, then ends the JVM by closing its input. True if all went well.
 with_members() {
-  local jvm class_path pid addresses good=yes target=$root/server/target
+  local jvm class_path pid addresses good=yes target=$root/server/target log=$root/server/target/rehearsal.log
+  # The training of ctl must not overwrite the log of the server's.
+  [ "$1" = cluster ] || log=$root/ctl/target/rehearsal-member.log
   jvm_options server
   class_path server
   rm -rf "$target/rehearsal"
   mkdir "$target/rehearsal" || return 1
   mkfifo "$target/rehearsal/in" "$target/rehearsal/out" || return 1
   "$JAVA_HOME/bin/java" "${jvm[@]}" "$2" -cp "$class_path" dev.cetera.embed.TrainingRun "$target/rehearsal" "$1" \
-    <"$target/rehearsal/in" >"$target/rehearsal/out" 2>"$target/rehearsal.log" &
+    <"$target/rehearsal/in" >"$target/rehearsal/out" 2>"$log" &
   pid=$!
   exec 7>"$target/rehearsal/in" 8<"$target/rehearsal/out"
   # Nothing comes if it ends by itself, which it does when it takes too long.

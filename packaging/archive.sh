@@ -130,7 +130,7 @@ train_caches() {
   mkdir -p "$root"/{server,ctl}/target
   cd "$root" || exit
   for module in server ctl; do
-    "rehearse_$module" || die "$(tail -n 20 "$root"/*/target/rehearsal.log)" "bin/package: the AOT training of $module failed"
+    "rehearse_$module" || die "$(tail -n 20 "$root"/*/target/rehearsal*.log)" "bin/package: the AOT training of $module failed"
     mv "$root/$module/target/cetera-$module.aot" "$tree/lib/$module.aot"
   done
 }

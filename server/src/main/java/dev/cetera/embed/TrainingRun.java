@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /// Runs the server once, on free ports and in a given directory, so that the JVM can record an AOT cache. It sends
@@ -37,7 +38,7 @@ final class TrainingRun {
     }
 
     static void main(String[] args) throws Exception {
-        endAfterLimit();
+        haltOnFailure();
         ServerNames.acceptAny();
         var directory = Path.of(args[0]);
         TrainingCertificates.generate(directory);
@@ -72,9 +73,20 @@ final class TrainingRun {
         System.exit(0);
     }
 
-    private static void endAfterLimit() {
-        var limit = CompletableFuture.delayedExecutor(LIMIT_MILLIS, TimeUnit.MILLISECONDS);
-        limit.execute(() -> Runtime.getRuntime().halt(EXIT_FAILED));
+    /// The members' threads would otherwise keep the JVM, and the script that waits for it, running.
+    private static void haltOnFailure() {
+        var main = Thread.currentThread();
+        main.setUncaughtExceptionHandler((_, failure) -> halt(failure));
+        CompletableFuture.delayedExecutor(LIMIT_MILLIS, TimeUnit.MILLISECONDS).execute(() -> {
+            var timeout = new TimeoutException("the training run has not ended; this is its main thread");
+            timeout.setStackTrace(main.getStackTrace());
+            halt(timeout);
+        });
+    }
+
+    private static void halt(Throwable failure) {
+        failure.printStackTrace(System.err);
+        Runtime.getRuntime().halt(EXIT_FAILED);
     }
 
     private static List<Integer> freePorts(int count) throws IOException {
@@ -97,7 +109,10 @@ final class TrainingRun {
 
     /// Returns the client ports when all members serve. They run until the process exits.
     private static List<Integer> startCluster(Path directory) throws IOException, InterruptedException {
-        var peerPorts = freePorts(CLUSTER_SIZE);
+        // Chosen together: for port 0, one member could be given the peer port of a member that starts later.
+        var ports = freePorts(2 * CLUSTER_SIZE);
+        var peerPorts = ports.subList(0, CLUSTER_SIZE);
+        var clientPorts = ports.subList(CLUSTER_SIZE, ports.size());
         var authorities = TrainingCertificates.authorities(directory);
         var certificate = TrainingCertificates.EC.certificate(directory);
         var key = TrainingCertificates.EC.key(directory);
@@ -107,18 +122,16 @@ final class TrainingRun {
                     .name("m" + peerPort)
                     .dataDir(directory.resolve("m" + peerPort))
                     .release(MemberBuilder.Release.LATEST)
-                    .clientUrls(url("https", 0))
+                    .clientUrls(url("https", clientPorts.get(members.size())))
                     .clientTls(certificate, key)
                     .requireClientCertificates(authorities)
                     .peerUrls(url("https", peerPort))
                     .peerTls(certificate, key, authorities);
             peerPorts.forEach(port -> builder.initialMember("m" + port, url("https", port)));
-            members.add(builder.start(_ -> Runtime.getRuntime().halt(EXIT_FAILED)));
+            members.add(builder.start(TrainingRun::halt));
         }
-        var clientPorts = new ArrayList<Integer>();
         for (var member : members) {
             member.awaitServing(LIMIT_MILLIS);
-            clientPorts.add(member.clientAddresses().getFirst().getPort());
         }
         return clientPorts;
     }
