@@ -99,6 +99,11 @@ public final class Pauses implements Callable<Integer> {
     private boolean crowded;
 
     @Option(
+            names = "--skip-release",
+            description = "Do not wait for disk space to be released, which takes about a minute per gigabyte.")
+    private boolean skipRelease;
+
+    @Option(
             names = "--clients",
             description = "Number of clients that put as fast as possible (default: ${DEFAULT-VALUE}).")
     private int clients = 16_000;
@@ -245,9 +250,13 @@ public final class Pauses implements Callable<Integer> {
             during("defragment", () -> {
                 var _ = MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
             });
-            during("the old file goes", () -> Await.await("the old file is gone", PATIENCE, () -> !holdsOldFile()));
+            if (!skipRelease) {
+                during("the old file goes", () -> Await.await("the old file is gone", PATIENCE, () -> !holdsOldFile()));
+            }
             during("compaction", () -> compact(channel));
-            during("the file shrinks", this::awaitShrunk);
+            if (!skipRelease) {
+                during("the file shrinks", this::awaitShrunk);
+            }
             // After the others: while the system takes back what this process needed for them, its disk may stall.
             during(lists + " full lists", this::list);
             if (crowded) {
