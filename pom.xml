@@ -240,7 +240,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- The compiler is as sparing as a member's (bin/jvm.sh): tests run the same code, and for a shorter time. -->
+            <!-- Tests run too briefly for C2's inlining and loop optimizations to pay off. -->
             <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:LoopUnrollLimit=0 -XX:-UseSuperWord -XX:-PartialPeelLoop -XX:-LoopUnswitching -XX:-RangeCheckElimination -XX:-UseProfiledLoopPredicate -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</argLine>
             <environmentVariables>
               <!-- As for the server: the system's own words, which Java passes on, are English then. -->

@@ -57,11 +57,12 @@ public record Program(String name, List<String> command, Map<String, String> env
         };
     }
 
-    /// As [#underLoad], for a member that is asked little and lives for seconds: without the better of the JVM's two
-    /// compilers, which would take a good part of its processor time and not be done by then.
+    /// As [#underLoad], for a member that serves few requests and lives for seconds. It starts with less CPU time:
+    /// without C2, without compiling by the cached profiles, and without verifying the cache.
     public static Program underTest() {
         String users = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
-        return underLoad().with(Map.of("CETERA_JAVA_OPTS", "-XX:TieredStopAtLevel=1 " + users));
+        String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining";
+        return underLoad().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + users));
     }
 
     /// What the tests try: `bin/cetera` as the running Maven build made it, or what the system property

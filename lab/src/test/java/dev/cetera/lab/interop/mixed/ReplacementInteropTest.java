@@ -12,6 +12,7 @@ import dev.cetera.lab.cluster.VerifyingWatcher;
 import dev.cetera.testkit.Evidence;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,19 +40,21 @@ class ReplacementInteropTest {
         KILL
     }
 
+    private static final Map<String, Variant> USUAL =
+            Map.of("3.5", Variant.KILL, "3.6", Variant.TLS_AND_AUTH, "3.7", Variant.PLAIN);
+
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     private int joiners;
 
-    /// The releases take turns with the variants, unless the full matrix is selected.
+    /// Each release has one variant, unless the full matrix is selected. 3.4 has none, to save time: the bootstrap and
+    /// learner tests also replace its members.
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.selected()) {
-            var usual =
-                    List.of(Variant.PLAIN, Variant.KILL, Variant.TLS_AND_AUTH).get(Releases.ALL.indexOf(release) % 3);
             for (Variant variant : Variant.values()) {
-                if (variant == usual || Releases.fullMatrix()) {
+                if (variant == USUAL.get(release) || Releases.fullMatrix()) {
                     cases.add(Arguments.of(release, variant));
                 }
             }
@@ -59,7 +62,7 @@ class ReplacementInteropTest {
         return cases;
     }
 
-    @ParameterizedTest(name = "{0} {1}")
+    @ParameterizedTest(name = "{0} {1}", allowZeroInvocations = true)
     @MethodSource("cases")
     void goMembersAreReplacedByCeteraAndBack(String release, Variant variant) throws Exception {
         Program go = Program.etcd(release);
