@@ -31,8 +31,12 @@ public final class Reclaimer implements Closeable {
     /// A step is at least this part of all that is held, so that it keeps up with any rate of deletion.
     private static final int MOST_STEPS = 256;
 
-    /// Nothing is held unless so many times as much is free.
+    /// Files are held only while this many times their size is free, or their size plus [#RESERVE_BYTES].
     static final int ROOM_FACTOR = 8;
+
+    /// More than a member writes between two steps. By the factor alone, a backend of 8 GB would need 64 GB of free
+    /// space, or else be freed at once, which stalls the disk for seconds.
+    static final long RESERVE_BYTES = 4L << 30;
 
     /// A deleted file and its remaining length.
     ///
@@ -99,7 +103,9 @@ public final class Reclaimer implements Closeable {
 
     /// Beside those that wait.
     private boolean hasRoomFor(DeletedFile file) {
-        return file.bytes + waitingBytes() <= freeBytesIn.applyAsLong(directoryOf(file)) / ROOM_FACTOR;
+        long held = file.bytes + waitingBytes();
+        long free = freeBytesIn.applyAsLong(directoryOf(file));
+        return held <= Math.max(free / ROOM_FACTOR, free - RESERVE_BYTES);
     }
 
     private static Path directoryOf(DeletedFile file) {

@@ -157,6 +157,19 @@ class ReclaimerTest {
     }
 
     @Test
+    void aLargeBackendIsHeldWhileItsSizeAndTheReserveAreFree() throws IOException {
+        long size = 2048 * STEP;
+        freeBytes = size + Reclaimer.RESERVE_BYTES;
+        delete("db", size);
+        step();
+        assertThat(held()).containsExactly(2040 * STEP);
+
+        freeBytes = 2040 * STEP + Reclaimer.RESERVE_BYTES - 1;
+        step();
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
     void theMoreIsHeldTheLongerAreTheSteps() throws IOException {
         delete("a", 1024 * STEP);
         step();
