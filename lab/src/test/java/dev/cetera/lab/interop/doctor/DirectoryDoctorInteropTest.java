@@ -182,6 +182,25 @@ class DirectoryDoctorInteropTest {
     }
 
     @Test
+    void aRemovedMemberAndDirectoriesOfDifferentClustersAreReported() throws Exception {
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 2, "--strict-reconfig-check=false"))
+                .start(Collections.nCopies(2, Program.etcd("3.5")));
+        // A follower may exit before it learns that its removal is committed.
+        var removed = cluster.leader();
+        var remaining = cluster.others(removed).getFirst();
+        var id = Long.toHexString(cluster.idOf(removed, removed));
+        Ceteractl.at(remaining).ok("member remove " + id);
+        int _ = removed.awaitExit();
+        assertThat(onDirectories("", removed).problems()).containsExactly("UNSAFE member-removed " + id);
+
+        remaining.terminate();
+        var foreign = evidence.closing(Member.in(evidence.directory(), "foreign"));
+        foreign.start(Program.etcd("3.5"), FAST_START);
+        foreign.terminate();
+        assertThat(onDirectories("", remaining, foreign).problems()).containsExactly("UNSAFE cluster-id-mismatch");
+    }
+
+    @Test
     void aTornTailIsLeftAloneAndOtherDamageIsReported() throws Exception {
         var member = single("3.5").member(0);
         Ceteractl.at(member).ok("put first EARLY");

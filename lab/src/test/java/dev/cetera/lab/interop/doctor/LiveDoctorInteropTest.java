@@ -201,6 +201,31 @@ class LiveDoctorInteropTest {
                 .contains("has users or roles");
     }
 
+    @Test
+    void anExpiredPeerCertificateIsUnsafe() throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "authority");
+        var usual = Wish.of("member", "IP:127.0.0.1");
+        var valid = authority.sign("member", usual);
+        // Valid from a day ago for an hour.
+        var expired =
+                authority.sign("peer", new Wish("peer", usual.names(), Duration.ofHours(1), usual.purposes(), null));
+        var tls = new ClusterTls(authority.file(), valid.certificate(), valid.key());
+        var member = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1, FAST_START))
+                .member(0);
+        member.start(
+                Program.etcd("3.6"), "--peer-cert-file=" + expired.certificate(), "--peer-key-file=" + expired.key());
+
+        var report = Ceteractl.at(member)
+                .with("--cacert=" + authority.file(), "--cert=" + valid.certificate(), "--key=" + valid.key())
+                .doctor("");
+
+        assertThat(report.faults()).containsOnly("UNSAFE certificate-expiry m1");
+        assertThat(report.messages("certificate-expiry"))
+                .singleElement()
+                .asString()
+                .contains("\"CN=peer\" of " + member.peerUrl() + " expired");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "3.6"})
     void tlsAndAuthentication(String release) throws Exception {
