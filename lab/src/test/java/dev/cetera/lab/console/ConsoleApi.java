@@ -16,6 +16,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
@@ -27,7 +28,11 @@ final class ConsoleApi implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     ConsoleApi(Client client, boolean allowWrites) throws IOException {
-        server = ConsoleServer.start(client, new ConsoleOptions(0, allowWrites, Cluster.PATIENCE, null, List::of));
+        this(client, allowWrites, Cluster.PATIENCE);
+    }
+
+    ConsoleApi(Client client, boolean allowWrites, Duration timeout) throws IOException {
+        server = ConsoleServer.start(client, new ConsoleOptions(0, allowWrites, timeout, null, List::of));
         url = URI.create(server.url());
     }
 

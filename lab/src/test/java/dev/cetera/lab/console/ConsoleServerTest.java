@@ -15,6 +15,8 @@ import dev.cetera.config.Config;
 import dev.cetera.console.ConsoleServer;
 import dev.cetera.console.value.ByteText;
 import dev.cetera.embed.Cetera;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -115,6 +118,24 @@ class ConsoleServerTest {
             assertThat(writable.get(name, parameters).statusCode()).as(name).isEqualTo(400);
         }
         assertThat(valueOf("read-only").string()).isEqualTo("kept");
+    }
+
+    @Test
+    void aFifthStreamIsRefusedUntilAnotherEndsAndDoesNotBlockRequests() throws Exception {
+        var console = EVIDENCE.closing(new ConsoleApi(client, false, Duration.ofMillis(500)));
+        var streams = new ArrayList<Stream<String>>();
+        for (int i = 0; i < 4; i++) {
+            streams.add(console.stream("watch", "prefix", "limit/"));
+        }
+        assertThat(console.get("space", "prefix", "limit/").statusCode()).isEqualTo(429);
+        assertThat(console.get("settings").statusCode()).isEqualTo(200);
+
+        streams.getFirst().close();
+        Await.await("a stream is free", Cluster.PATIENCE, () -> {
+            // The console notices a closed stream when it writes to it.
+            put("limit/key", "value");
+            return console.get("space", "prefix", "limit/").statusCode() == 200;
+        });
     }
 
     @Test
