@@ -16,15 +16,15 @@ import picocli.CommandLine;
 @Tag("interop")
 class CompareInteropTest {
     @Test
-    void theGoClientAndTheCommandLineAreMeasured(@TempDir Path dir) {
+    void theGoClientTheApiServerAndTheCommandLineAreMeasured(@TempDir Path dir) {
         var out = new StringWriter();
         int code = new CommandLine(new CompareCommand(new ServerOptions(_ -> Program.underTest())))
                 .setOut(new PrintWriter(out))
-                .execute("one", "nodes", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
+                .execute("one", "nodes", "apiserver", "cli-tls", "--rounds=1", "--scale=0.01", "--dir=" + dir);
 
         assertThat(code).isZero();
         assertThat(out.toString().lines().skip(2))
-                .hasSize(12)
+                .hasSize(15)
                 .allMatch(row -> row.matches("\\| [^|]+ \\| [\\d,.]+ \\| - \\|"))
                 .anyMatch(row -> row.matches("\\| 1 member: warm gets per second \\| [1-9].*"));
     }
