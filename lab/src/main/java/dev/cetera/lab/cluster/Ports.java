@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Free ports of the loopback address that stay free while the server that owns them is down.
 ///
@@ -20,13 +21,17 @@ public final class Ports {
 
     private static final int BACKLOG = 64;
 
+    /// Ports are issued in sequence, so that a concurrent test does not get the port of a server that is down.
+    private static final AtomicInteger NEXT =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
+
     private Ports() {}
 
     /// Holds a port until the caller closes it, right before the server wants it; or takes connections itself.
     public static ServerSocket hold() throws IOException {
         IOException last = new IOException("no free port");
         for (int i = 0; i < ATTEMPTS; i++) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST, END);
+            int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), END - FIRST);
             try {
                 return new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
             } catch (IOException taken) {

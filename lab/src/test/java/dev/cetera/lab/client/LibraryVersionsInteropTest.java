@@ -6,13 +6,13 @@ import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.client.Client;
 import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -67,7 +67,7 @@ class LibraryVersionsInteropTest {
 
         var member = evidence.closing(Member.in(evidence.directory(), "a"));
         String secure;
-        try (var port = new ServerSocket(0)) {
+        try (var port = Ports.hold()) {
             secure = "https://127.0.0.1:" + port.getLocalPort();
         }
         member.start(Program.underTest(), "--auto-tls", "--listen-client-urls=" + member.endpoint() + "," + secure);
