@@ -131,7 +131,7 @@ final class DirectoryChecks {
 
     private static void replicatedState(StoppedMember member, Findings findings) {
         var backend = member.backend();
-        for (var alarm : backend.alarms()) {
+        for (var alarm : member.alarms()) {
             var name = alarm.getMemberID() == 0 ? Findings.CLUSTER : member.nameOf(alarm.getMemberID());
             AlarmChecks.report(alarm, name, backend.revision(), findings);
         }

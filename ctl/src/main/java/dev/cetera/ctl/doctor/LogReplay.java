@@ -1,5 +1,7 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipChange;
 import dev.cetera.ctl.doctor.StoppedMember.Configuration;
@@ -20,17 +22,20 @@ import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Replays a stopped member's committed entries in memory, as far as they concern the v2 store and the membership, and
-/// notes the entries that some releases cannot read. Used once, by one thread.
+/// Replays a stopped member's committed entries in memory, as far as they concern the v2 store, the membership and the
+/// alarms, and notes the entries that some releases cannot read. Used once, by one thread.
 final class LogReplay {
     private final BackendContents backend;
     private final @Nullable Version target;
     private final V2Store store = new V2Store();
     private final Members members = new Members(store, Long.MAX_VALUE);
     private final List<Configuration> configurations = new ArrayList<>();
+    private final Set<AlarmMember> alarms;
     private ConfState raft = ConfState.NONE;
     private @Nullable Version downgrade;
     private int v2Entries;
@@ -40,6 +45,7 @@ final class LogReplay {
     LogReplay(BackendContents backend, @Nullable Version target) {
         this.backend = backend;
         this.target = target;
+        this.alarms = new LinkedHashSet<>(backend.alarms());
         this.downgrade = backend.rows().downgradeTarget();
     }
 
@@ -82,6 +88,7 @@ final class LogReplay {
                 backend,
                 summary,
                 List.copyOf(configurations),
+                List.copyOf(alarms),
                 downgrade,
                 store.hasChildren(V2Store.KEYS),
                 store.hasChildren(V2Store.AUTH + "/users") || store.hasChildren(V2Store.AUTH + "/roles"));
@@ -145,6 +152,22 @@ final class LogReplay {
             if (request.hasDowngradeInfoSet() && index > backend.consistentIndex()) {
                 downgrade = members.now().downgradeTarget();
             }
+        } else if (payload instanceof EntryPayload.V3(var request)
+                && request.hasAlarm()
+                && index > backend.consistentIndex()) {
+            apply(request.getAlarm());
+        }
+    }
+
+    private void apply(AlarmRequest request) {
+        var alarm = AlarmMember.newBuilder()
+                .setMemberID(request.getMemberID())
+                .setAlarmValue(request.getAlarmValue())
+                .build();
+        switch (request.getAction()) {
+            case ACTIVATE -> alarms.add(alarm);
+            case DEACTIVATE -> alarms.remove(alarm);
+            case GET, UNRECOGNIZED -> {}
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.cluster.Membership;
 import dev.cetera.ctl.migrate.MemberLog;
 import dev.cetera.disk.CorruptionException;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param configurations the one at the backend's consistent index and each later committed one. The backend's member
 ///     rows may be as of any of them, because releases before 3.5 write rows without storing the index.
+/// @param alarms those that are active after the last committed entry, which the backend may not have yet
 /// @param downgrade the target of an enabled downgrade; null if there is none
 record StoppedMember(
         DataDirectory directory,
@@ -26,6 +28,7 @@ record StoppedMember(
         BackendContents backend,
         Log log,
         List<Configuration> configurations,
+        List<AlarmMember> alarms,
         @Nullable Version downgrade,
         boolean hasV2Keys,
         boolean hasV2Auth) {

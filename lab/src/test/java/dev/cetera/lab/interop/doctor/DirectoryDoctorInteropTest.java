@@ -201,6 +201,31 @@ class DirectoryDoctorInteropTest {
     }
 
     @Test
+    void alarmChangesThatAreOnlyInTheWalCount() throws Exception {
+        var cluster =
+                LiveDoctorInteropTest.single(evidence, Program.etcd("3.4").withFlags("--backend-batch-interval=1h"));
+        var member = cluster.member(0);
+        LiveDoctorInteropTest.raiseCorruptAlarm(cluster, member);
+        member.kill();
+        assertThat(onDirectories("", member).problems()).containsExactly("UNSAFE alarm-corrupt m1");
+
+        // A clean shutdown commits the alarm to the backend. The member is not healthy while it is raised.
+        launchWithAlarm(cluster, member);
+        member.terminate();
+        launchWithAlarm(cluster, member);
+        Ceteractl.at(member).ok("alarm disarm");
+        member.kill();
+        assertThat(onDirectories("", member).problems()).isEmpty();
+    }
+
+    private static void launchWithAlarm(Cluster cluster, Member member) throws IOException {
+        member.launch(member.program());
+        cluster.eventually(
+                "the alarm is listed",
+                () -> Ceteractl.at(member).ok("alarm list").contains("CORRUPT"));
+    }
+
+    @Test
     void aTornTailIsLeftAloneAndOtherDamageIsReported() throws Exception {
         var member = single("3.5").member(0);
         Ceteractl.at(member).ok("put first EARLY");

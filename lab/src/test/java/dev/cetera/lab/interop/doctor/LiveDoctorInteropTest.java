@@ -132,7 +132,7 @@ class LiveDoctorInteropTest {
         assertThat(nothing.err()).contains("no endpoint responds", "--data-dir");
     }
 
-    private static void raiseCorruptAlarm(Cluster cluster, Member member) {
+    static void raiseCorruptAlarm(Cluster cluster, Member member) {
         var request = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.CORRUPT)
