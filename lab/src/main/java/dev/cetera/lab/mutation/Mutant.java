@@ -4,7 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -18,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaFileManager;
@@ -44,6 +45,9 @@ final class Mutant {
     /// Of the seeds of a single member, every so many are run with clients, too: a member alone on its disk takes
     /// no time, and knows no reads.
     private static final int WITH_CLIENTS = 5;
+
+    /// Reused, because indexing the class path takes longer than compiling a mutation. One thread uses each at a time.
+    private static final Queue<StandardJavaFileManager> IDLE_FILE_MANAGERS = new ConcurrentLinkedQueue<>();
 
     private final Classes classes;
 
@@ -181,14 +185,16 @@ final class Mutant {
         var options = List.of("-proc:none", "-nowarn", "-implicit:none", "-cp", System.getProperty("java.class.path"));
         var units = new ArrayList<Source>();
         sources.forEach((file, text) -> units.add(new Source(file, text)));
-        try (var standard = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8);
-                var memory = new Memory(standard)) {
+        var standard = Objects.requireNonNullElseGet(
+                IDLE_FILE_MANAGERS.poll(), () -> compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8));
+        try {
+            var memory = new Memory(standard);
             if (!compiler.getTask(messages, memory, null, options, null, units).call()) {
                 throw new MutationException("the changed source can't be compiled:\n" + messages);
             }
             return memory.classes();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } finally {
+            IDLE_FILE_MANAGERS.add(standard);
         }
     }
 
