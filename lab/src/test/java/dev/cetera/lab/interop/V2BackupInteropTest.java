@@ -100,6 +100,28 @@ class V2BackupInteropTest {
         }
     }
 
+    @ParameterizedTest(name = "killed first: {0}")
+    @CsvSource({"false", "true"})
+    void etcdsOwnToolsFindTheLastAcknowledgedWrite(boolean killed) throws Exception {
+        try (var source = Member.in(evidence.directory(), "source").start(program("cetera"));
+                var restored = Member.in(evidence.directory(), "restored")) {
+            var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
+            var lines = new CommandLines(source.endpoint(), evidence.directory());
+            assertThat(lines.process(etcdctl, V2, Line.of("--timeout=1m --total-timeout=1m set /last acknowledged"))
+                            .code())
+                    .isZero();
+            if (killed) {
+                source.kill();
+            }
+            assertThat(lines.process(etcdctl, V2, Line.of(backup(source, restored)))
+                            .code())
+                    .isZero();
+            source.close();
+            restored.start(program("etcd"), "--force-new-cluster");
+            assertThat(ctl(restored, "get /last")).isEqualTo("acknowledged\n");
+        }
+    }
+
     /// The remaining steps of a restore: set the peer URL, and restart without the flag.
     private void assertWritableAndAlone(Member restored, Program program) throws Exception {
         var id = ctl(restored, "member list").replaceFirst("(?s):.*", "");

@@ -135,6 +135,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final LostProposalDetector lostProposals = new LostProposalDetector();
     private final LostLogDetector lostLog = new LostLogDetector();
     private final HeartbeatMonitor pace;
+    private final SoleVoterCommit soleVoterCommit;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
     /// Not known to be durable, oldest first.
@@ -176,6 +177,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.pace = new HeartbeatMonitor(config.tickMillis(), nodeMetrics);
         this.status = raft.status();
         this.confState = raft.confState();
+        this.soleVoterCommit = new SoleVoterCommit(status.lastIndex());
     }
 
     /// Says what the machine begins with, in etcd's words.
@@ -398,7 +400,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (write != null) {
             writes.add(write);
             inboundFilter.writing(write.entries());
-            effects.write(write);
+            var now = raft.status();
+            effects.write(soleVoterCommit.adjust(write, now, now.role() == Role.LEADER && alone()));
         }
         if (!ready.apply().isEmpty()) {
             unapplied.add(ready.apply());

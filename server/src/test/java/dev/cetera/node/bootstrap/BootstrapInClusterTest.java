@@ -313,7 +313,8 @@ class BootstrapInClusterTest {
 
             alone.kill();
             assertThat(log(alone).hardState().commit())
-                    .isLessThan(log(alone).entries().getLast().index());
+                    .as("etcd's tools discard what follows the commit index")
+                    .isEqualTo(log(alone).entries().getLast().index());
             alone.start();
             cluster.untilLed();
             assertThat(alone.get("key")).isEqualTo("value");

@@ -1,0 +1,45 @@
+package dev.cetera.node.raft;
+
+import dev.cetera.raft.EntryType;
+import dev.cetera.raft.HardState;
+import dev.cetera.raft.Ready;
+import dev.cetera.raft.Status;
+
+/// Makes the only voter of a cluster record its entries as committed in the write that appends them, as etcd does.
+/// etcd's `backup` and `--force-new-cluster` discard what follows the WAL's commit index, acknowledged or not.
+///
+/// The only voter's entries are committed once they are durable, and the hard state follows them in the WAL. That does
+/// not hold after a membership change that may yet add a voter.
+///
+/// Confined to the "raft" loop.
+final class SoleVoterCommit {
+    /// No entry after this index changes the membership.
+    private long lastConfChange;
+
+    /// The hard state of the last write whose commit index was raised.
+    private HardState raised = HardState.NONE;
+
+    /// @param lastIndex of the log at the start
+    SoleVoterCommit(long lastIndex) {
+        this.lastConfChange = lastIndex;
+    }
+
+    /// Must be called for every write.
+    ///
+    /// @param leadsAlone whether this member is the leader and the only voter
+    Ready.Write adjust(Ready.Write write, Status status, boolean leadsAlone) {
+        for (var entry : write.entries()) {
+            if (entry.type() != EntryType.NORMAL) {
+                lastConfChange = entry.index();
+            }
+        }
+        var state = write.hardState();
+        if (leadsAlone && !write.entries().isEmpty() && status.applied() >= lastConfChange) {
+            raised = new HardState(
+                    state.term(), state.vote(), write.entries().getLast().index());
+        }
+        return raised.term() == state.term() && raised.commit() > state.commit()
+                ? new Ready.Write(raised, write.entries(), write.snapshot(), write.then(), write.done(), write.sync())
+                : write;
+    }
+}
