@@ -129,7 +129,10 @@ public enum Refusal {
     NOT_SUPPORTED_FOR_LEARNER(Code.UNAVAILABLE, "etcdserver: rpc not supported for learner"),
 
     /// Cetera's own: the target of a change of release is not one that the member can present.
-    UNKNOWN_RELEASE(Code.INVALID_ARGUMENT, "etcdserver: unknown release");
+    UNKNOWN_RELEASE(Code.INVALID_ARGUMENT, "etcdserver: unknown release"),
+
+    /// Cetera's own: the member's state differs from that of the majority. Clients should use another member.
+    DIVERGED(Code.UNAVAILABLE, "etcdserver: member has diverged from the cluster");
 
     private final Code code;
     private final String text;

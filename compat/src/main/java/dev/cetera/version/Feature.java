@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The feature table: every behavior that depends on an etcd version, and the versions that have it.
 ///
-/// Each group says which version to pass to [#in]. What is proposed and how it is applied must depend on the cluster
-/// version alone, because that is replicated: all members then reach the same result for the same entry.
+/// Each group says which version to pass to [#in]. The cluster version decides what is proposed and stored. The effect
+/// of an entry depends on the release that applies it, which [ApplyRules] supplies.
 @SuppressWarnings("ImmutableEnumChecker") // the predicates capture only versions
 public enum Feature {
     // ---- by cluster version ----
@@ -22,47 +22,8 @@ public enum Feature {
     /// Non-voting members.
     LEARNERS(since("3.4.0")),
 
-    /// Permissions on the keys of a lease are not checked at apply time. An etcd 3.2 leader expires leases without a
-    /// user name, so a member that checked them would keep keys that the others delete.
-    UNCHECKED_LEASE_KEYS(since("3.2.0").and(before("3.3.0"))),
-
-    /// Permissions are checked at apply time in nested transactions, and for the `prev_kv` and the lease of a put in a
-    /// transaction.
-    DEEP_TXN_PERMISSIONS(since("3.4.0")),
-
-    /// The keys of a lease are not checked for a user with the root role, so an old auth revision does not matter.
-    ROOT_SKIPS_LEASE_KEYS(since("3.4.0")),
-
-    /// A permission whose key range is empty is rejected at apply time.
-    PERMISSION_RANGE_CHECK(since("3.4.0")),
-
-    /// Permissions with equal keys stay in the order in which they were granted, as with the sort of Go 1.19 and later.
-    STABLE_PERMISSION_ORDER(since("3.4.0")),
-
-    /// Users are stored with their `options`, and so can be without a password.
-    USER_OPTIONS(since("3.4.0")),
-
-    /// A password of more than 72 bytes is rejected and not truncated.
-    PASSWORD_LENGTH_LIMIT(since("3.4.0")),
-
     /// Only NOSPACE and CORRUPT are proposed as alarms. etcd 3.4 stores other types, which crash 3.5.
     ALARM_TYPE_CHECK(since("3.4.0")),
-
-    /// All members accept a hashed password. An entry with neither a password nor a hash stores no hash.
-    HASHED_PASSWORDS(since("3.5.0")),
-
-    /// Puts in nested transactions count towards the quota and are rejected under NOSPACE.
-    NESTED_PUTS_COST(since("3.5.0")),
-
-    /// Activating the alarm NONE has no effect.
-    NONE_ALARM_IGNORED(since("3.5.0")),
-
-    /// Permissions are checked at apply time for a transaction's top-level ranges. Before, only the proposer does so.
-    TXN_RANGE_PERMISSIONS(since("3.7.0")),
-
-    /// A member update takes the learner mark from its context, so one without the mark clears it. Later releases keep
-    /// the mark. Members that disagreed about it would disagree about the next promotion.
-    UPDATE_REPLACES_LEARNER_MARK(since("3.4.0").and(before("3.5.0"))),
 
     /// Lease checkpoints are proposed and used. etcd 3.3 crashes at the entry.
     LEASE_CHECKPOINTS(since("3.4.0")),
@@ -94,8 +55,8 @@ public enum Feature {
     /// The backend, and not the v2 store, is the source of truth for members and cluster version.
     BACKEND_MEMBERSHIP(since("3.6.0")),
 
-    /// Member attributes and the cluster version are proposed as v3 requests. etcd 3.4 crashes at those, and 3.7 at
-    /// their v2 forms.
+    /// Member attributes and the cluster version are proposed as v3 requests alone. etcd 3.4 crashes at those, and 3.7
+    /// at their v2 forms, so at lower versions one entry carries both.
     V3_MEMBERSHIP_ENTRIES(since("3.6.0")),
 
     /// The backend's meta bucket has the key `storageVersion`, which stops etcd 3.4 from starting.
@@ -103,6 +64,49 @@ public enum Feature {
 
     /// A downgrade can be enabled. At 3.5, etcd members cannot restart while one is enabled.
     DOWNGRADE(since("3.6.0")),
+
+    // ---- by the release that applies an entry ----
+
+    /// Permissions on the keys of a lease are not checked. An etcd 3.2 leader expires leases without a user name, so a
+    /// member that checked them would keep keys that the others delete.
+    UNCHECKED_LEASE_KEYS(since("3.2.0").and(before("3.3.0"))),
+
+    /// Permissions are checked in nested transactions.
+    CHECKS_NESTED_TXN(since("3.4.42", "3.5.28", "3.6.9")),
+
+    /// Permissions are checked for the `prev_kv` and the lease of a put in a transaction.
+    CHECKS_TXN_PUT_OPTIONS(since("3.4.44", "3.5.30", "3.6.11")),
+
+    /// The keys of a lease are not checked for a user with the root role, so an old auth revision does not matter.
+    SKIPS_LEASE_KEYS_FOR_ROOT(since("3.4.27", "3.5.10")),
+
+    /// A permission whose key range is empty is rejected.
+    CHECKS_PERMISSION_RANGE(since("3.4.25", "3.5.8")),
+
+    /// The interval tree of a user's permissions orders those with equal keys by their ends.
+    PERMISSION_TREE_ORDERS_ENDS(since("3.7.0")),
+
+    /// Permissions with equal keys stay in the order in which they were granted, as with the sort of Go 1.19 and later.
+    STABLE_PERMISSION_ORDER(since("3.4.0")),
+
+    /// Users are stored with their `options`, and so can be without a password.
+    USER_OPTIONS(since("3.4.0")),
+
+    /// A password of more than 72 bytes is rejected and not truncated.
+    PASSWORD_LENGTH_LIMIT(since("3.4.28", "3.5.10")),
+
+    /// A hashed password is accepted. An entry with neither a password nor a hash stores no hash.
+    HASHED_PASSWORDS(since("3.5.0")),
+
+    /// Puts in nested transactions count towards the quota and are rejected under NOSPACE.
+    COUNTS_NESTED_PUTS(since("3.5.33", "3.6.14", "3.7.1")),
+
+    /// Activating the alarm NONE has no effect.
+    NONE_ALARM_IGNORED(since("3.5.0")),
+
+    /// A member update takes the learner mark from its context, so one without the mark clears it. Later releases keep
+    /// the mark. Members that disagreed about it would disagree about the next promotion.
+    UPDATE_REPLACES_LEARNER_MARK(since("3.4.0").and(since("3.5.31", "3.6.12").negate())),
 
     /// `--max-learners` applies; before, the limit is one.
     CONFIGURABLE_LEARNER_LIMIT(since("3.6.0")),
@@ -265,23 +269,17 @@ public enum Feature {
     /// Can apply the v2 forms of member attributes and the cluster version.
     READS_V2_ENTRIES(before("3.7.0")),
 
+    /// Crashes at any other v2 request.
+    CRASHES_AT_V2_REQUESTS(since("3.6.0")),
+
+    /// Crashes at an alarm of an unknown type.
+    CRASHES_AT_UNKNOWN_ALARM(since("3.5.0")),
+
     /// Leases with a negative ID, or the largest one, survive a restart.
     ALL_LEASE_IDS_RESTORED(since("3.4.20", "3.5.3")),
 
-    /// The nested transactions of [#DEEP_TXN_PERMISSIONS].
-    CHECKS_NESTED_TXN(since("3.4.42", "3.5.28", "3.6.9")),
-
-    /// The `prev_kv` and the lease of [#DEEP_TXN_PERMISSIONS].
-    CHECKS_TXN_PUT_OPTIONS(since("3.4.44", "3.5.30", "3.6.11")),
-
-    /// Applies as [#ROOT_SKIPS_LEASE_KEYS] says.
-    SKIPS_LEASE_KEYS_FOR_ROOT(since("3.4.27", "3.5.10")),
-
-    /// Applies as [#PERMISSION_RANGE_CHECK] says.
-    CHECKS_PERMISSION_RANGE(since("3.4.25", "3.5.8")),
-
-    /// Applies as [#NESTED_PUTS_COST] says.
-    COUNTS_NESTED_PUTS(since("3.5.33", "3.6.14", "3.7.1")),
+    /// A simple token ends with the index before its entry, and not with the entry's own.
+    TOKEN_NAMES_PREVIOUS_INDEX(since("3.5.3")),
 
     /// Does not crash when the password of a user without `options` is changed.
     TOLERATES_MISSING_USER_OPTIONS(before("3.5.0").or(since("3.5.8"))),

@@ -38,7 +38,7 @@ public final class PatchDifferences {
 
     /// Describes the differences of a peer. There are none below cluster version 3.4.
     public static List<String> of(Version peer, @Nullable Version cluster) {
-        if (!Feature.DEEP_TXN_PERMISSIONS.in(cluster)) {
+        if (!Feature.CHECKS_NESTED_TXN.in(Releases.applying(cluster))) {
             return List.of();
         }
         var followed = Releases.presenting(cluster, Releases.DEFAULT);

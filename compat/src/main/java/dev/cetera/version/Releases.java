@@ -33,6 +33,32 @@ public final class Releases {
                 .orElse(NEWEST);
     }
 
+    /// The release by whose rules entries are applied when the cluster has no etcd member.
+    public static Version applying(@Nullable Version cluster) {
+        if (cluster == null) {
+            return VersionPolicy.MIN_CLUSTER;
+        }
+        return cluster.isBefore(DEFAULT.withoutPatch()) ? cluster : presenting(cluster, DEFAULT);
+    }
+
+    /// Whether all releases that can be members at a cluster version agree on a feature.
+    public static boolean agreeOn(Feature feature, @Nullable Version cluster) {
+        var oldest = cluster == null ? VersionPolicy.MIN_CLUSTER : cluster;
+        for (int minor = oldest.minor(); minor <= NEWEST.minor(); minor++) {
+            for (int patch : new int[] {0, Integer.MAX_VALUE}) {
+                if (feature.in(new Version(oldest.major(), minor, patch)) != feature.in(NEWEST)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /// The oldest release that has a feature.
+    public static Version oldestWith(Feature feature) {
+        return ALL.stream().filter(feature::in).findFirst().orElseThrow();
+    }
+
     /// Looks up a release by its minor version, such as `3.6`, or by the name `latest`.
     ///
     /// @return null if there is none

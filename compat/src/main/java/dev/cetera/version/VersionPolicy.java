@@ -15,7 +15,12 @@ public final class VersionPolicy {
     ///
     /// @param releases not empty
     public static Version commonVersion(Collection<Version> releases) {
-        return Collections.min(releases, Version.ORDER).withoutPatch();
+        return lowest(releases).withoutPatch();
+    }
+
+    /// The lowest of some releases, of which there must be one.
+    public static Version lowest(Collection<Version> releases) {
+        return Collections.min(releases, Version.ORDER);
     }
 
     /// The cluster version that the leader should propose.

@@ -29,7 +29,8 @@ class ImportsTest {
             ctl.command.auth ctl.command.cluster ctl.command.concurrency ctl.command.kv ctl.command.storage
             ctl.command ctl.v2 ctl
             config logs metrics tls token loop memory discovery
-            node node.spi node.bootstrap node.snapshot node.raft node.apply node.lease node.task node.engine
+            node node.spi node.release node.bootstrap node.snapshot node.raft node.apply node.lease node.task
+            node.engine
             node.request node.runtime
             rpc rpc.interceptor rpc.call rpc.service rpc.watch rpc.concurrency
             net http http.ops http.json http.v2 http2 listener

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A feature gate of etcd 3.6 or 3.7. Immutable.
+/// A feature gate of etcd 3.6 or 3.7, or Cetera's own. Immutable.
 ///
 /// @param beta    whether the gate is in beta and on by default, rather than in alpha and off
 /// @param oldFlag the boolean flag that the gate replaces
@@ -44,6 +44,12 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
                     "StopGRPCServiceOnDefrag",
                     "stop-grpc-service-on-defrag",
                     "Report NOT_SERVING to gRPC health checks during defragmentation."),
+            new FeatureGate(
+                    "DivergenceCheck",
+                    true,
+                    null,
+                    Support.SETTING,
+                    "Stop serving clients if this member's revisions differ from those of the majority."),
             new FeatureGate(
                     "SetMemberLocalAddr",
                     false,

@@ -110,7 +110,7 @@ final class Listeners {
                 Discovery.peerServerName(config));
     }
 
-    /// For a v2 proxy's connections to client URLs: the client settings if there are any, otherwise those for peers.
+    /// For connections to client URLs: the client settings if there are any, otherwise those for peers.
     ClientTls dialingClientUrls() throws IOException {
         boolean configured = !clients.isEmpty()
                 || !clients.trust().isEmpty()

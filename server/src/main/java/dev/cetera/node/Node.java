@@ -137,6 +137,12 @@ public interface Node extends PeerRequestHandler {
     /// Returns whether a downgrade is enabled, as of the last applied entry.
     boolean isDowngrading();
 
+    /// Returns how this member's state differs from that of the majority, or null if no difference has been found. A
+    /// member that differs must not serve clients.
+    default @Nullable String divergence() {
+        return null;
+    }
+
     /// Returns the active alarms in a stable order.
     List<AlarmMember> alarms();
 

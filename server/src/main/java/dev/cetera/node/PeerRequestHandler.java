@@ -20,6 +20,14 @@ public interface PeerRequestHandler {
     @Nullable
     Version readyVersion();
 
+    /// Returns the lowest known release of the cluster's etcd members; null if none is known.
+    default @Nullable Version lowestEtcdRelease() {
+        return null;
+    }
+
+    /// Returns the applied index with the revisions at that index.
+    Progress progress();
+
     /// Completes once everything committed before the call is applied.
     ///
     /// @param callback fails with `TIMED_OUT` after one second

@@ -71,8 +71,25 @@ public final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public @Nullable Claim read(String token) {
+    public boolean mayNeedNextEntry(String token) {
+        return session(token) == null;
+    }
+
+    /// Also accepts the form that ends with the index before the entry.
+    private @Nullable Session session(String token) {
         var session = sessions.get(token);
+        return session != null || knownFrom(token) < 0 ? session : sessions.get(withIndexOffset(token, 1));
+    }
+
+    /// Adds to the index at the end of a well-formed token.
+    public static String withIndexOffset(String token, int offset) {
+        int start = token.indexOf('.') + 1;
+        return token.substring(0, start) + (Long.parseLong(token, start, token.length(), 10) + offset);
+    }
+
+    @Override
+    public @Nullable Claim read(String token) {
+        var session = session(token);
         if (session == null) {
             return null;
         }

@@ -27,6 +27,12 @@ public interface TokenProvider extends TokenListener {
     ///         at all
     long knownFrom(String token);
 
+    /// Whether [#read] may fail for a token only because the entry after [#knownFrom] is not applied yet. etcd 3.5 and
+    /// later end a simple token with the index before its entry.
+    default boolean mayNeedNextEntry(String token) {
+        return false;
+    }
+
     /// What a token says; null when it is not, or not any more, good.
     @Nullable
     Claim read(String token);

@@ -72,6 +72,7 @@ import org.jspecify.annotations.Nullable;
 /// A map-backed [Node] for testing services and HTTP endpoints. Like a real member, it completes callbacks on another
 /// thread. Guarded by its own lock.
 public final class FakeNode implements Node, AutoCloseable {
+    public volatile @Nullable String divergence;
     public volatile Version release = Releases.DEFAULT;
     public volatile boolean downgrading;
 
@@ -211,6 +212,16 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public String clusterVersion() {
         return "3.3.0";
+    }
+
+    @Override
+    public Progress progress() {
+        return new Progress(0, revision(), authRevision());
+    }
+
+    @Override
+    public @Nullable String divergence() {
+        return divergence;
     }
 
     @Override

@@ -66,10 +66,21 @@ class SimpleTokenProviderTest {
     void aUserOfAnotherPasswordHasNoTokensAnyMore() {
         tokens.enabled();
         tokens.opened("t.1", "alice");
-        tokens.opened("t.2", "bob");
+        tokens.opened("u.2", "bob");
         tokens.ended("alice");
         assertThat(tokens.read("t.1")).isNull();
-        assertThat(tokens.read("t.2")).isNotNull();
+        assertThat(tokens.read("u.2")).isNotNull();
+    }
+
+    @Test
+    void aTokenMayEndWithTheIndexBeforeItsEntry() {
+        tokens.enabled();
+        assertThat(tokens.mayNeedNextEntry("t.9")).isTrue();
+        tokens.opened("t.10", "alice");
+        assertThat(tokens.mayNeedNextEntry("t.9")).isFalse();
+        assertThat(tokens.read("t.9")).isEqualTo(tokens.read("t.10")).isNotNull();
+        assertThat(tokens.read("t.8")).isNull();
+        assertThat(tokens.read("t.11")).isNull();
     }
 
     @Test

@@ -8,12 +8,18 @@ import dev.cetera.mvcc.Outcome;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.v2.V2Outcome;
+import dev.cetera.version.Feature;
 import org.jspecify.annotations.Nullable;
 
 /// The effects of one applied entry that the caller of the state machine must act on.
 public sealed interface ApplyResult {
     /// It was applied before the last stop, or says nothing.
     record Nothing() implements ApplyResult {}
+
+    /// The entry was not applied, because its effect depends on a feature of releases that are not known yet. It must
+    /// be
+    /// passed again before any other entry.
+    record Deferred(Feature feature) implements ApplyResult {}
 
     /// The first entry of a leader's term.
     record NewTerm(long term) implements ApplyResult {}

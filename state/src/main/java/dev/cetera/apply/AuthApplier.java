@@ -30,9 +30,10 @@ import dev.cetera.auth.PasswordHasher;
 import dev.cetera.golang.GoBase64;
 import dev.cetera.golang.GoString;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -47,9 +48,12 @@ final class AuthApplier {
     private final AuthStore authStore;
     private final PasswordHasher passwordHasher;
     private final Supplier<@Nullable Version> cluster;
+    private final ApplyRules rules;
 
     /// @param cluster the cluster version at the entry being applied
-    AuthApplier(AuthStore authStore, PasswordHasher passwordHasher, Supplier<@Nullable Version> cluster) {
+    AuthApplier(
+            AuthStore authStore, PasswordHasher passwordHasher, Supplier<@Nullable Version> cluster, ApplyRules rules) {
+        this.rules = rules;
         this.cluster = cluster;
         this.authStore = authStore;
         this.passwordHasher = passwordHasher;
@@ -72,6 +76,18 @@ final class AuthApplier {
         }
         var outcome = users(request);
         return outcome != null ? outcome : roles(request);
+    }
+
+    /// Whether releases that can be members disagree on a request in a way that changes the auth revision. This needs
+    /// no state, so it also works for an entry that the backend already contains.
+    boolean dependsOnRelease(InternalRaftRequest request) {
+        if (request.hasAuthRoleGrantPermission()) {
+            return AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())
+                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, cluster.get());
+        }
+        return (Bcrypt.isTooLong(request.getAuthUserAdd().getPassword())
+                        || Bcrypt.isTooLong(request.getAuthUserChangePassword().getPassword()))
+                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, cluster.get());
     }
 
     private @Nullable Outcome<? extends Message> users(InternalRaftRequest request) {
@@ -172,15 +188,14 @@ final class AuthApplier {
         }
         if (refusal == null) {
             var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
-            var options = Feature.USER_OPTIONS.in(cluster.get()) ? request.getOptions() : null;
+            var options = noPassword || Feature.USER_OPTIONS.in(cluster.get()) ? request.getOptions() : null;
             refusal = authStore.addUser(request.getName(), hash, options);
         }
         return outcome(refusal, AuthUserAddResponse.getDefaultInstance());
     }
 
     private Outcome<AuthUserChangePasswordResponse> changePassword(AuthUserChangePasswordRequest request) {
-        boolean noPassword =
-                Feature.HASHED_PASSWORDS.in(cluster.get()) && authStore.now().hasNoPassword(request.getName());
+        boolean noPassword = authStore.now().hasNoPassword(request.getName()) && rules.has(Feature.HASHED_PASSWORDS);
         var refusal = authStore.rolesOf(request.getName()) == null ? Refusal.USER_NOT_FOUND : null;
         if (refusal == null && !noPassword) {
             refusal = refusesPassword(request.getPassword(), request.getHashedPassword());
@@ -194,26 +209,21 @@ final class AuthApplier {
 
     /// etcd 3.5 and later report every failure to obtain a hash with the same error.
     private @Nullable Refusal refusesPassword(String password, String hashed) {
-        boolean tooLong = hashed.isEmpty() && Bcrypt.isTooLong(password);
-        if (Feature.HASHED_PASSWORDS.in(cluster.get())) {
-            return tooLong || decoded(hashed) == null ? Refusal.NO_PASSWORD_USER : null;
+        if (!hashed.isEmpty()) {
+            return decoded(hashed) == null && rules.has(Feature.HASHED_PASSWORDS) ? Refusal.NO_PASSWORD_USER : null;
         }
-        return tooLong && Feature.PASSWORD_LENGTH_LIMIT.in(cluster.get()) ? Refusal.PASSWORD_TOO_LONG : null;
+        if (Bcrypt.isTooLong(password) && rules.has(Feature.PASSWORD_LENGTH_LIMIT)) {
+            return rules.has(Feature.HASHED_PASSWORDS) ? Refusal.NO_PASSWORD_USER : Refusal.PASSWORD_TOO_LONG;
+        }
+        return null;
     }
 
     /// Members up to etcd 3.4 propose passwords in plain text, and each member hashes for itself.
     private ByteString hash(String password, String hashed) {
-        if (Feature.HASHED_PASSWORDS.in(cluster.get()) && (password.isEmpty() || !hashed.isEmpty())) {
-            return Objects.requireNonNull(decoded(hashed));
+        if (!hashed.isEmpty()) {
+            return Objects.requireNonNullElse(decoded(hashed), NO_PASSWORD);
         }
-        if (hashed.isEmpty()) {
-            return passwordHasher.hash(password);
-        }
-        try {
-            return ByteString.copyFrom(Base64.getDecoder().decode(hashed));
-        } catch (IllegalArgumentException _) {
-            return NO_PASSWORD;
-        }
+        return password.isEmpty() && rules.has(Feature.HASHED_PASSWORDS) ? NO_PASSWORD : passwordHasher.hash(password);
     }
 
     /// Null unless Go's decoder, which requires padding, accepts the text.

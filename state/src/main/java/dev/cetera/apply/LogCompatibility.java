@@ -23,6 +23,7 @@ final class LogCompatibility {
     private boolean hasV3MembershipRequest;
     private boolean hasCheckpoint;
     private boolean hasLearner;
+    private boolean hasReleaseDependent;
 
     LogCompatibility(@Nullable Version ofSnapshot) {
         this.version = ofSnapshot;
@@ -36,7 +37,7 @@ final class LogCompatibility {
         } else if (payload instanceof EntryPayload.V3(var request)) {
             hasCheckpoint |= request.hasLeaseCheckpoint();
             if (Members.concerns(request)) {
-                hasV3MembershipRequest = true;
+                hasV3MembershipRequest |= !request.hasV2();
                 // etcd would ignore the precondition of one that was refused.
                 versionChanged |= Members.isConditionalVersionSet(payload);
                 recordVersion(Members.versionSetBy(payload));
@@ -48,6 +49,12 @@ final class LogCompatibility {
         hasLearner = true;
     }
 
+    /// Records an entry whose effect followed the release of etcd members. Those may be gone when another member
+    /// replays the log.
+    void recordReleaseDependent() {
+        hasReleaseDependent = true;
+    }
+
     private void recordVersion(@Nullable Version next) {
         if (next != null) {
             versionChanged |= version != null && VersionPolicy.changesLogFormat(version, next);
@@ -57,8 +64,11 @@ final class LogCompatibility {
 
     boolean needsSnapshot(@Nullable Version current) {
         recordVersion(current);
-        if (versionChanged || !VersionPolicy.isDecided(current)) {
-            return versionChanged;
+        if (versionChanged || hasReleaseDependent) {
+            return true;
+        }
+        if (!VersionPolicy.isDecided(current)) {
+            return false;
         }
         return (hasV2Request && Feature.V3_MEMBERSHIP_ENTRIES.in(current))
                 || (hasV3MembershipRequest && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(current))

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class MembershipApplier {
     private final Members members;
     private final V2Store legacy;
+    private final EntryRules rules;
     private final Version release;
     private final ClusterRowWriter rows;
 
@@ -46,10 +47,12 @@ final class MembershipApplier {
     /// @param members loaded from `legacy`
     /// @param release the newest that this program can present; a cluster that goes beyond it is refused
     /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; else 0
-    MembershipApplier(Members members, V2Store legacy, Backend backend, Version release, long skipUpTo)
+    MembershipApplier(
+            Members members, V2Store legacy, Backend backend, EntryRules rules, Version release, long skipUpTo)
             throws IOException {
         this.members = members;
         this.legacy = legacy;
+        this.rules = rules;
         this.release = release;
         this.skipUpTo = skipUpTo;
         this.rows = new ClusterRowWriter(backend);
@@ -84,7 +87,8 @@ final class MembershipApplier {
         if (entry.index() <= skipUpTo) {
             return new ApplyResult.Configuration(nothing, null);
         }
-        if (apply(entry, () -> members.apply(change)) instanceof MembershipChange.Refused(var why)) {
+        rules.proposedAs(change.id());
+        if (apply(entry, () -> members.apply(change, rules)) instanceof MembershipChange.Refused(var why)) {
             return new ApplyResult.Configuration(nothing, why);
         }
         return new ApplyResult.Configuration(change, null);

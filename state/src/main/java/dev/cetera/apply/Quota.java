@@ -4,11 +4,11 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.List;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// How much room requests take, and whether there is some. The costs are etcd's estimates. Immutable.
 ///
@@ -18,9 +18,9 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
     private static final long PUT_OVERHEAD = 256;
     private static final long LEASE_COST = 64;
 
-    /// Whether there is space for an entry, as all members count it at a cluster version.
-    public boolean allows(InternalRaftRequest request, @Nullable Version cluster) {
-        long cost = cost(request, cluster);
+    /// Whether there is space for an entry, as a release counts it.
+    public boolean allows(InternalRaftRequest request, Version release) {
+        long cost = Feature.COUNTS_NESTED_PUTS.in(release) ? fullCost(request) : cost(request);
         return cost == 0 || backendSize.getAsLong() + cost < limitBytes;
     }
 
@@ -56,9 +56,9 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
         return sum;
     }
 
-    /// 0 for requests that are never refused for want of space.
-    static long cost(InternalRaftRequest request, @Nullable Version cluster) {
-        return Feature.NESTED_PUTS_COST.in(cluster) ? fullCost(request) : cost(request);
+    /// Whether the alarm NOSPACE rejects an entry.
+    static boolean needsSpace(InternalRaftRequest request, ApplyRules rules) {
+        return cost(request) > 0 || (fullCost(request) > 0 && rules.has(Feature.COUNTS_NESTED_PUTS));
     }
 
     private static long cost(InternalRaftRequest request) {

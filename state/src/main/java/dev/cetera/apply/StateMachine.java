@@ -49,6 +49,7 @@ import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Reader;
 import dev.cetera.v2.V2Store;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
@@ -87,6 +88,7 @@ public final class StateMachine {
     private final ResponseMemoryBudget budget;
     private final TxnApplier txnApplier;
     private final AuthApplier authApplier;
+    private final EntryRules rules = new EntryRules(this::clusterVersion);
     private final Version release;
     private final ChangeListener watchers;
 
@@ -118,12 +120,12 @@ public final class StateMachine {
         this.store = store;
         this.lessor = lessor;
         this.alarms = alarms;
-        this.authStore =
-                AuthStore.restore(loadedAccounts, this::store, credentialProviders.sessions(), this::clusterVersion);
-        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing(), this::clusterVersion);
+        this.authStore = AuthStore.restore(
+                loadedAccounts, this::store, credentialProviders.sessions(), this::clusterVersion, rules);
+        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing(), this::clusterVersion, rules);
         this.legacy = legacy;
         this.members = members;
-        this.membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
+        this.membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, 0);
         this.logCompatibility = new LogCompatibility(members.now().version());
         this.quota = quota;
         this.memory = new StateMemory(memoryBytes, store, lessor, authStore, legacy);
@@ -301,7 +303,7 @@ public final class StateMachine {
     public void loadMembership(Membership stored) throws IOException {
         legacy.recover(Members.toV2Store(stored));
         members.load();
-        membershipApplier = new MembershipApplier(members, legacy, backend, release, contained);
+        membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, contained);
     }
 
     /// The index up to which the membership reflects the log although those entries may not be applied yet. No
@@ -349,7 +351,7 @@ public final class StateMachine {
         if (version != null) {
             requireServable(version, release);
         }
-        membershipApplier = new MembershipApplier(members, legacy, backend, release, 0);
+        membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, 0);
         logCompatibility = new LogCompatibility(version);
         watchers.restart(store.view().revision());
         return unfinished[0];
@@ -360,6 +362,11 @@ public final class StateMachine {
         return growths;
     }
 
+    /// As below, by the rules of the cluster version. It never defers the entry.
+    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
+        return apply(entry, nowNanos, nowUnixNanos, ReleaseSource.CLUSTER_VERSION);
+    }
+
     /// Applies one committed entry, the next one after the last.
     ///
     /// @param nowNanos     for the deadline of a new lease, where this member counts down
@@ -367,14 +374,23 @@ public final class StateMachine {
     /// @throws IOException           when the disk fails, or the entry can't be read, or asks for what this
     ///                               version does not implement: a member that goes on would drift away from
     ///                               the others
-    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
+    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos, ReleaseSource releases) throws IOException {
         lastOperation = null;
+        rules.beginEntry(releases);
         var versionBefore = clusterVersion();
-        var applied = switch (entry.type()) {
-            case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
-            case CONF_CHANGE -> membershipApplier.change(entry);
-            case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
-        };
+        ApplyResult applied;
+        try {
+            applied = switch (entry.type()) {
+                case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
+                case CONF_CHANGE -> membershipApplier.change(entry);
+                case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
+            };
+        } catch (EntryRules.UnknownReleaseException unknown) {
+            return new ApplyResult.Deferred(unknown.feature);
+        }
+        if (rules.deviated()) {
+            logCompatibility.recordReleaseDependent();
+        }
         if (applied instanceof ApplyResult.Configuration(var change, var _)
                 && change.type() == ConfChange.Type.ADD_LEARNER) {
             logCompatibility.recordLearner();
@@ -407,8 +423,13 @@ public final class StateMachine {
             case EntryPayload.V2(var request) -> membershipApplier.legacy(entry, request, nowUnixNanos);
             case EntryPayload.V3 request
             when Members.concerns(request.request()) -> membershipApplier.request(entry, request);
-            case EntryPayload.V3 request ->
-                entry.index() <= contained ? new ApplyResult.Nothing() : applyRequest(request, entry, nowNanos);
+            case EntryPayload.V3 request when entry.index() > contained -> applyRequest(request, entry, nowNanos);
+            case EntryPayload.V3(var request) -> {
+                if (authApplier.dependsOnRelease(request)) {
+                    logCompatibility.recordReleaseDependent();
+                }
+                yield new ApplyResult.Nothing();
+            }
         };
     }
 
@@ -434,6 +455,7 @@ public final class StateMachine {
     private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
         lastOperation = Operations.name(request);
+        rules.proposedAs(payload.id());
         if (request.hasLeaseCheckpoint()) {
             // Neither alarms nor permissions apply to it.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
@@ -460,7 +482,7 @@ public final class StateMachine {
             growths++;
         }
         // etcd applies what it has no room for and answers that there was none: all members must do the same.
-        boolean overQuota = !quota.allows(request, clusterVersion());
+        boolean overQuota = !quota.allows(request, Releases.applying(clusterVersion()));
         Outcome<? extends Message> outcome = change(request, entry, nowNanos);
         boolean exceeded = overQuota && isCarriedOut(outcome);
         return new ApplyResult.Request(
@@ -484,25 +506,19 @@ public final class StateMachine {
         if (changes && alarms.raised(AlarmType.CORRUPT)) {
             return Refusal.CORRUPT;
         }
-        boolean grows = request.hasPut() || request.hasLeaseGrant() || Quota.cost(request, clusterVersion()) > 0;
-        return grows && alarms.raised(AlarmType.NOSPACE) ? Refusal.NO_SPACE : null;
+        return alarms.raised(AlarmType.NOSPACE) && Quota.needsSpace(request, rules) ? Refusal.NO_SPACE : null;
     }
 
     private @Nullable Refusal refusalByRights(InternalRaftRequest request) {
         var authSnapshot = authStore.now();
         return authSnapshot.enabled()
-                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), judgedKeys(), clusterVersion())
+                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), lessor::nextKey, rules)
                         .request(request)
                 : null;
     }
 
     private @Nullable Version clusterVersion() {
         return members.now().version();
-    }
-
-    /// The keys of a lease on which permissions are checked at apply time.
-    private Authorization.LeasedKeys judgedKeys() {
-        return Feature.UNCHECKED_LEASE_KEYS.in(clusterVersion()) ? (_, _) -> null : lessor::nextKey;
     }
 
     private Outcome<? extends Message> change(InternalRaftRequest request, Entry entry, long nowNanos)
@@ -626,7 +642,7 @@ public final class StateMachine {
             case ACTIVATE -> {
                 // No alarm of nobody encodes to nothing, and the file takes no empty key.
                 if (alarm.getSerializedSize() == 0
-                        || (request.getAlarm() == AlarmType.NONE && Feature.NONE_ALARM_IGNORED.in(clusterVersion()))) {
+                        || (request.getAlarm() == AlarmType.NONE && rules.has(Feature.NONE_ALARM_IGNORED))) {
                     break;
                 }
                 if (alarms.raise(alarm)) {

@@ -38,6 +38,11 @@ public final class StoredCluster {
         return version(get(Bucket.META, MetaKey.STORAGE_VERSION.bytes()));
     }
 
+    /// Whether the file has the meta key `term`, which etcd writes from 3.5 on.
+    public boolean hasTerm() throws IOException {
+        return get(Bucket.META, MetaKey.TERM.bytes()) != null;
+    }
+
     /// Whether the member buckets, and not the v2 store, are the source of truth.
     public boolean isAuthoritative() throws IOException {
         return Feature.BACKEND_MEMBERSHIP.in(version());

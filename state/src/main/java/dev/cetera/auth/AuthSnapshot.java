@@ -6,6 +6,9 @@ import dev.cetera.api.authpb.Permission;
 import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
 import dev.cetera.golang.GoString;
+import dev.cetera.version.ApplyRules;
+import dev.cetera.version.Feature;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -32,8 +35,8 @@ public final class AuthSnapshot {
     /// What a user may read and write.
     private record Keys(KeyRangeSet readable, KeyRangeSet writable) {}
 
-    /// What is asked for.
-    private enum Kind {
+    /// The kind of access that is checked.
+    enum Kind {
         READ,
         WRITE
     }
@@ -145,20 +148,6 @@ public final class AuthSnapshot {
 
     // ---- questions: null is yes ----
 
-    /// Whether all keys of a range may be read.
-    ///
-    /// @param end as in a request: empty for the one key, one zero byte for no end
-    public @Nullable Refusal mayRead(AuthInfo who, byte[] key, byte[] end) {
-        return may(who, key, end, Kind.READ);
-    }
-
-    /// Whether all keys of a range may be written.
-    ///
-    /// @param end as in a request: empty for the one key, one zero byte for no end
-    public @Nullable Refusal mayWrite(AuthInfo who, byte[] key, byte[] end) {
-        return may(who, key, end, Kind.WRITE);
-    }
-
     /// The end of the range that may be written around a key which may be; null when it has none.
     byte @Nullable [] writableUntil(AuthInfo who, byte[] key) {
         var user = users.get(who.user());
@@ -167,7 +156,11 @@ public final class AuthSnapshot {
                 : granted(user, who).writable().endAround(key);
     }
 
-    private @Nullable Refusal may(AuthInfo who, byte[] key, byte[] end, Kind kind) {
+    /// Checks access to all keys of a range.
+    ///
+    /// @param end as in a request: empty for the one key, one zero byte for no end
+    @Nullable
+    Refusal may(AuthInfo who, byte[] key, byte[] end, Kind kind, ApplyRules rules) {
         if (!enabled) {
             return null;
         }
@@ -186,7 +179,15 @@ public final class AuthSnapshot {
         }
         var granted = granted(user, who);
         var spans = kind == Kind.READ ? granted.readable() : granted.writable();
-        return spans.covers(key, end) ? null : Refusal.PERMISSION_DENIED;
+        boolean permitted = spans.covers(key, end)
+                && (!PermissionTree.isInverted(key, end) || permitsInverted(permissions(user, kind), key, end, rules));
+        return permitted ? null : Refusal.PERMISSION_DENIED;
+    }
+
+    private static boolean permitsInverted(List<Permission> permissions, byte[] key, byte[] end, ApplyRules rules) {
+        boolean newer = new PermissionTree(permissions, true).permitsInverted(key, end);
+        boolean older = new PermissionTree(permissions, false).permitsInverted(key, end);
+        return newer == older || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS) ? newer : older;
     }
 
     private Keys granted(User user, AuthInfo who) {
@@ -194,26 +195,31 @@ public final class AuthSnapshot {
     }
 
     private Keys keysOf(User user) {
-        var readable = new KeyRangeSet.Builder();
-        var writable = new KeyRangeSet.Builder();
+        return new Keys(rangesOf(user, Kind.READ), rangesOf(user, Kind.WRITE));
+    }
+
+    private KeyRangeSet rangesOf(User user, Kind kind) {
+        var ranges = new KeyRangeSet.Builder();
+        for (var permission : permissions(user, kind)) {
+            ranges.add(
+                    permission.getKey().toByteArray(), permission.getRangeEnd().toByteArray());
+        }
+        return ranges.build();
+    }
+
+    /// In the order of the user's roles, and of the permissions in each.
+    private List<Permission> permissions(User user, Kind kind) {
+        var type = kind == Kind.READ ? Permission.Type.READ : Permission.Type.WRITE;
+        var permissions = new ArrayList<Permission>();
         for (var name : user.getRolesList()) {
-            var role = roles.get(name);
-            if (role == null) {
-                continue;
-            }
-            for (var permission : role.getKeyPermissionList()) {
-                var key = permission.getKey().toByteArray();
-                var end = permission.getRangeEnd().toByteArray();
-                var type = permission.getPermType();
-                if (type == Permission.Type.READ || type == Permission.Type.READWRITE) {
-                    readable.add(key, end);
-                }
-                if (type == Permission.Type.WRITE || type == Permission.Type.READWRITE) {
-                    writable.add(key, end);
+            for (var permission :
+                    roles.getOrDefault(name, Role.getDefaultInstance()).getKeyPermissionList()) {
+                if (permission.getPermType() == type || permission.getPermType() == Permission.Type.READWRITE) {
+                    permissions.add(permission);
                 }
             }
         }
-        return new Keys(readable.build(), writable.build());
+        return permissions;
     }
 
     /// Whether it is a user with the root role. How old its rights are is no matter, as in etcd.

@@ -9,6 +9,7 @@ import dev.cetera.api.authpb.Role;
 import dev.cetera.api.authpb.User;
 import dev.cetera.api.authpb.UserAddOptions;
 import dev.cetera.golang.GoString;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.nio.ByteBuffer;
@@ -63,13 +64,20 @@ public final class AuthStore {
     private final Rows rows;
     private final TokenListener tokenListener;
     private final Supplier<@Nullable Version> cluster;
+    private final ApplyRules rules;
     private Map<String, User> users = Map.of();
     private Map<String, Role> roles = Map.of();
     private boolean enabled;
     private long revision;
     private volatile AuthSnapshot now;
 
-    private AuthStore(Rows rows, TokenListener tokenListener, Supplier<@Nullable Version> cluster, Loaded loaded) {
+    private AuthStore(
+            Rows rows,
+            TokenListener tokenListener,
+            Supplier<@Nullable Version> cluster,
+            ApplyRules rules,
+            Loaded loaded) {
+        this.rules = rules;
         this.cluster = cluster;
         this.rows = rows;
         this.tokenListener = tokenListener;
@@ -109,8 +117,12 @@ public final class AuthStore {
     ///
     /// @param cluster the cluster version at the entry being applied
     public static AuthStore restore(
-            Loaded loaded, Rows rows, TokenListener tokenListener, Supplier<@Nullable Version> cluster) {
-        var authStore = new AuthStore(rows, tokenListener, cluster, loaded);
+            Loaded loaded,
+            Rows rows,
+            TokenListener tokenListener,
+            Supplier<@Nullable Version> cluster,
+            ApplyRules rules) {
+        var authStore = new AuthStore(rows, tokenListener, cluster, rules, loaded);
         if (authStore.revision == 0) {
             authStore.changed();
         }
@@ -226,7 +238,11 @@ public final class AuthStore {
         if (user == null) {
             return Refusal.USER_NOT_FOUND;
         }
-        put(withRoles(user, user.getRolesList()).toBuilder().setPassword(hash).build());
+        var updated = withRoles(user, user.getRolesList()).toBuilder().setPassword(hash);
+        if (user.getOptions().getNoPassword() && !rules.has(Feature.USER_OPTIONS)) {
+            updated.clearOptions();
+        }
+        put(updated.build());
         changed();
         tokenListener.ended(name);
         return null;
@@ -268,13 +284,14 @@ public final class AuthStore {
         return null;
     }
 
-    /// Drops the fields that etcd does not know at the cluster version.
+    /// Drops the fields that etcd does not know at the cluster version. `no_password` stays, because newer members keep
+    /// it and it matters only when the password is changed.
     private User withRoles(User user, List<String> roles) {
         var changed = User.newBuilder()
                 .setName(user.getName())
                 .setPassword(user.getPassword())
                 .addAllRoles(roles);
-        if (user.hasOptions() && Feature.USER_OPTIONS.in(cluster.get())) {
+        if (user.getOptions().getNoPassword() || (user.hasOptions() && Feature.USER_OPTIONS.in(cluster.get()))) {
             changed.setOptions(user.getOptions());
         }
         return changed.build();
@@ -336,15 +353,18 @@ public final class AuthStore {
         if (permission == null) {
             return Refusal.PERMISSION_NOT_GIVEN;
         }
-        if (Feature.PERMISSION_RANGE_CHECK.in(cluster.get()) && isWithoutKeys(permission)) {
+        if (isWithoutKeys(permission) && rules.has(Feature.CHECKS_PERMISSION_RANGE)) {
             return Refusal.INVALID_AUTH_MANAGEMENT;
         }
         var role = roles.get(name);
         if (role == null) {
             return Refusal.ROLE_NOT_FOUND;
         }
-        var permissions = new ArrayList<>(role.getKeyPermissionList());
-        PermissionOrder.put(permissions, permission, Feature.STABLE_PERMISSION_ORDER.in(cluster.get()));
+        var stable = new ArrayList<>(role.getKeyPermissionList());
+        var unstable = new ArrayList<>(stable);
+        PermissionOrder.put(stable, permission, true);
+        PermissionOrder.put(unstable, permission, false);
+        var permissions = stable.equals(unstable) || rules.has(Feature.STABLE_PERMISSION_ORDER) ? stable : unstable;
         put(role.toBuilder()
                 .clearKeyPermission()
                 .addAllKeyPermission(permissions)

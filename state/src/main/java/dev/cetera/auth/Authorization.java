@@ -9,7 +9,10 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.auth.AuthSnapshot.Kind;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,24 +22,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// There are two levels. [#door] is the check at admission: everything that a request could touch or show, at every
 /// depth, in both branches of a transaction. [#log] is the check at apply time, on which all members must agree, so it
-/// leaves out what etcd leaves out at the cluster version: below 3.4 nested transactions and the previous value and
-/// lease of a put in a transaction, and below 3.7 a transaction's top-level ranges, which only the proposer sees.
+/// leaves out what the [ApplyRules] leave out. It always checks a transaction's top-level ranges, as the proposer of
+/// every release does.
 public final class Authorization {
-    /// What is checked.
-    ///
-    /// @param admission the requirements that etcd's log does not have
-    private record Rules(boolean admission, boolean deepTxn, boolean topLevelRanges, boolean rootSkipsLeaseKeys) {
-        static final Rules ADMISSION = new Rules(true, true, true, false);
-
-        static Rules at(@Nullable Version cluster) {
-            return new Rules(
-                    false,
-                    Feature.DEEP_TXN_PERMISSIONS.in(cluster),
-                    Feature.TXN_RANGE_PERMISSIONS.in(cluster),
-                    Feature.ROOT_SKIPS_LEASE_KEYS.in(cluster));
-        }
-    }
-
     /// What hangs on leases, in the order of keys.
     @FunctionalInterface
     public interface LeasedKeys {
@@ -50,9 +38,14 @@ public final class Authorization {
     private final AuthSnapshot authSnapshot;
     private final AuthInfo who;
     private final LeasedKeys leases;
-    private final Rules rules;
+    private final ApplyRules rules;
 
-    private Authorization(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, Rules rules) {
+    /// Whether the requirements that only admission has apply too.
+    private final boolean admission;
+
+    private Authorization(
+            AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, ApplyRules rules, boolean admission) {
+        this.admission = admission;
         this.authSnapshot = authSnapshot;
         this.who = who;
         this.leases = leases;
@@ -62,16 +55,16 @@ public final class Authorization {
     /// The check at admission.
     ///
     /// @param leases what is attached to them
-    public static Authorization door(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases) {
-        return new Authorization(authSnapshot, who, leases, Rules.ADMISSION);
+    public static Authorization door(
+            AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, @Nullable Version cluster) {
+        return new Authorization(authSnapshot, who, leases, feature -> feature.in(Releases.applying(cluster)), true);
     }
 
-    /// The check at apply time, at a cluster version.
+    /// The check at apply time.
     ///
     /// @param leases as for [#door]
-    public static Authorization log(
-            AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, @Nullable Version cluster) {
-        return new Authorization(authSnapshot, who, leases, Rules.at(cluster));
+    public static Authorization log(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, ApplyRules rules) {
+        return new Authorization(authSnapshot, who, leases, rules, false);
     }
 
     // ---- entries ----
@@ -113,7 +106,7 @@ public final class Authorization {
             return range(request.getRange());
         }
         if (request.hasLeaseRevoke()) {
-            return rules.admission()
+            return admission
                     ? leaseRevoke(request.getLeaseRevoke().getID())
                     : lease(request.getLeaseRevoke().getID());
         }
@@ -127,7 +120,7 @@ public final class Authorization {
         if (isAdministration(request)) {
             return authSnapshot.isRoot(who);
         }
-        return rules.admission() ? demandedHere(request) : null;
+        return admission ? demandedHere(request) : null;
     }
 
     /// What etcd 3.3 lets anybody do, and its later releases don't.
@@ -174,9 +167,11 @@ public final class Authorization {
     /// Whether such a request may be carried out.
     public @Nullable Refusal put(PutRequest put) {
         var refusal = write(put.getKey(), ByteString.EMPTY);
-        if (refusal == null) {
-            refusal = put.getLease() == 0 ? null : lease(put.getLease());
-        }
+        return refusal != null ? refusal : putOptions(put);
+    }
+
+    private @Nullable Refusal putOptions(PutRequest put) {
+        var refusal = put.getLease() == 0 ? null : lease(put.getLease());
         if (refusal == null && put.getPrevKv()) {
             refusal = read(put.getKey(), ByteString.EMPTY);
         }
@@ -194,10 +189,6 @@ public final class Authorization {
 
     /// Whether such a request may be carried out.
     public @Nullable Refusal txn(TxnRequest txn) {
-        return txn(txn, rules.topLevelRanges());
-    }
-
-    private @Nullable Refusal txn(TxnRequest txn, boolean withRanges) {
         if (!authSnapshot.enabled()) {
             return null;
         }
@@ -207,20 +198,17 @@ public final class Authorization {
                 return refusal;
             }
         }
-        var refusal = branch(txn.getSuccessList(), withRanges);
-        return refusal != null ? refusal : branch(txn.getFailureList(), withRanges);
+        var refusal = branch(txn.getSuccessList());
+        return refusal != null ? refusal : branch(txn.getFailureList());
     }
 
-    private @Nullable Refusal branch(List<RequestOp> ops, boolean withRanges) {
+    private @Nullable Refusal branch(List<RequestOp> ops) {
         for (var op : ops) {
             var refusal = switch (op.getRequestCase()) {
-                case REQUEST_RANGE -> withRanges ? range(op.getRequestRange()) : null;
-                case REQUEST_PUT ->
-                    rules.deepTxn()
-                            ? put(op.getRequestPut())
-                            : write(op.getRequestPut().getKey(), ByteString.EMPTY);
+                case REQUEST_RANGE -> range(op.getRequestRange());
+                case REQUEST_PUT -> putInTxn(op.getRequestPut());
                 case REQUEST_DELETE_RANGE -> delete(op.getRequestDeleteRange());
-                case REQUEST_TXN -> rules.deepTxn() ? txn(op.getRequestTxn(), true) : null;
+                case REQUEST_TXN -> ifChecked(txn(op.getRequestTxn()), Feature.CHECKS_NESTED_TXN);
                 case REQUEST_NOT_SET -> null;
             };
             if (refusal != null) {
@@ -230,9 +218,19 @@ public final class Authorization {
         return null;
     }
 
+    private @Nullable Refusal putInTxn(PutRequest put) {
+        var refusal = write(put.getKey(), ByteString.EMPTY);
+        return refusal != null ? refusal : ifChecked(putOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
+    }
+
+    /// Drops the refusal of a check that the applying release does not make.
+    private @Nullable Refusal ifChecked(@Nullable Refusal refusal, Feature check) {
+        return refusal == null || admission || rules.has(check) ? refusal : null;
+    }
+
     /// Whoever watches keys reads them.
     public @Nullable Refusal watch(byte[] key, byte[] end) {
-        return authSnapshot.mayRead(who, key, end);
+        return authSnapshot.may(who, key, end, Kind.READ, rules);
     }
 
     // ---- leases ----
@@ -252,7 +250,7 @@ public final class Authorization {
         var refusal = somebody();
         if (refusal == null && authSnapshot.enabled()) {
             for (var key : keys) {
-                refusal = authSnapshot.mayRead(who, key, NO_END);
+                refusal = authSnapshot.may(who, key, NO_END, Kind.READ, rules);
                 if (refusal != null) {
                     return refusal;
                 }
@@ -264,12 +262,19 @@ public final class Authorization {
     /// Whoever revokes a lease, or hangs a key on it, has all its keys in hand. There may be many, and each put of one
     /// asks: so it is not each key that is looked at, but each range that was granted.
     public @Nullable Refusal lease(long id) {
-        if (!authSnapshot.enabled() || (rules.rootSkipsLeaseKeys() && root() == null)) {
-            return null;
+        var refusal = authSnapshot.enabled() ? writeLeasedKeys(id) : null;
+        if (refusal == null || admission) {
+            return refusal;
         }
+        boolean skipped = (root() == null && rules.has(Feature.SKIPS_LEASE_KEYS_FOR_ROOT))
+                || rules.has(Feature.UNCHECKED_LEASE_KEYS);
+        return skipped ? null : refusal;
+    }
+
+    private @Nullable Refusal writeLeasedKeys(long id) {
         var key = leases.next(id, FIRST);
         while (key != null) {
-            var refusal = authSnapshot.mayWrite(who, key, NO_END);
+            var refusal = authSnapshot.may(who, key, NO_END, Kind.WRITE, rules);
             if (refusal != null) {
                 return refusal;
             }
@@ -297,10 +302,14 @@ public final class Authorization {
     }
 
     private @Nullable Refusal read(ByteString key, ByteString end) {
-        return authSnapshot.enabled() ? authSnapshot.mayRead(who, key.toByteArray(), end.toByteArray()) : null;
+        return authSnapshot.enabled()
+                ? authSnapshot.may(who, key.toByteArray(), end.toByteArray(), Kind.READ, rules)
+                : null;
     }
 
     private @Nullable Refusal write(ByteString key, ByteString end) {
-        return authSnapshot.enabled() ? authSnapshot.mayWrite(who, key.toByteArray(), end.toByteArray()) : null;
+        return authSnapshot.enabled()
+                ? authSnapshot.may(who, key.toByteArray(), end.toByteArray(), Kind.WRITE, rules)
+                : null;
     }
 }

@@ -56,7 +56,7 @@ final class KeyRangeSet {
         return spans.isEmpty();
     }
 
-    /// Whether all keys of a range are in it. An inverted range counts as its first key.
+    /// Whether all keys of a range are in it. An inverted range counts as its first key; see [PermissionTree].
     ///
     /// @param end as in a request: empty for the one key, one zero byte for no end
     boolean covers(byte[] key, byte[] end) {
@@ -91,12 +91,12 @@ final class KeyRangeSet {
         return null;
     }
 
-    private static boolean isOpen(byte[] end) {
+    static boolean isOpen(byte[] end) {
         return end.length == 1 && end[0] == 0;
     }
 
     /// The first key after this one.
-    private static byte[] next(byte[] key) {
+    static byte[] next(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 

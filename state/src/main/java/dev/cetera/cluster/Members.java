@@ -12,7 +12,9 @@ import dev.cetera.raft.ConfChange;
 import dev.cetera.raft.ConfChangeV2;
 import dev.cetera.v2.V2FormatException;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.ApplyRules;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -92,6 +94,14 @@ public final class Members {
     ///
     /// @throws V2FormatException if its context can't be read
     public @Nullable MembershipRefusal validate(ConfChange change) throws V2FormatException {
+        return validate(change, clusterRules());
+    }
+
+    private ApplyRules clusterRules() {
+        return ApplyRules.of(Releases.applying(now.version()));
+    }
+
+    private @Nullable MembershipRefusal validate(ConfChange change, ApplyRules rules) throws V2FormatException {
         var id = change.nodeId();
         if (now.isRemoved(id)) {
             return MembershipRefusal.ID_REMOVED;
@@ -104,7 +114,7 @@ public final class Members {
             }
             case ADD_LEARNER -> {
                 var refusal = validateAddition(member, context(change).member());
-                yield refusal == null && learners() >= learnerLimit() ? MembershipRefusal.TOO_MANY_LEARNERS : refusal;
+                yield refusal == null && isAtLearnerLimit(rules) ? MembershipRefusal.TOO_MANY_LEARNERS : refusal;
             }
             case REMOVE_NODE -> member == null ? MembershipRefusal.ID_NOT_FOUND : null;
             case UPDATE_NODE ->
@@ -135,8 +145,10 @@ public final class Members {
                 .anyMatch(other -> other.peerUrls().stream().anyMatch(changed.peerUrls()::contains));
     }
 
-    private long learnerLimit() {
-        return Feature.CONFIGURABLE_LEARNER_LIMIT.in(now.version()) ? maxLearners : 1;
+    private boolean isAtLearnerLimit(ApplyRules rules) {
+        boolean atConfigured = learners() >= maxLearners;
+        boolean atOne = learners() >= 1;
+        return atConfigured == atOne || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT) ? atConfigured : atOne;
     }
 
     private long learners() {
@@ -147,7 +159,12 @@ public final class Members {
     ///
     /// @throws V2FormatException if its context can't be read: the member must stop
     public MembershipChange apply(ConfChange change) throws V2FormatException {
-        var refusal = validate(change);
+        return apply(change, clusterRules());
+    }
+
+    /// As above, by rules that may differ from those of the cluster version.
+    public MembershipChange apply(ConfChange change, ApplyRules rules) throws V2FormatException {
+        var refusal = validate(change, rules);
         if (refusal != null) {
             return new MembershipChange.Refused(refusal);
         }
@@ -160,7 +177,7 @@ public final class Members {
             case UPDATE_NODE -> {
                 var described = context(change).member();
                 var updated = existing(change.nodeId()).withPeerUrls(described.peerUrls());
-                if (Feature.UPDATE_REPLACES_LEARNER_MARK.in(now.version())) {
+                if (updated.learner() != described.learner() && rules.has(Feature.UPDATE_REPLACES_LEARNER_MARK)) {
                     updated = updated.withLearner(described.learner());
                 }
                 tree.updateRaftAttributes(updated);
@@ -230,6 +247,11 @@ public final class Members {
         members.add(member);
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
         now = now.withMembers(members, now.removed());
+    }
+
+    /// Whether a change of the type `ADD_NODE` promotes a learner, and does not add a member.
+    public static boolean isPromotion(ConfChange change) throws V2FormatException {
+        return context(change).promote();
     }
 
     private static MemberJson.Context context(ConfChange change) throws V2FormatException {
@@ -307,9 +329,7 @@ public final class Members {
         }
         if (request.hasClusterMemberAttrSet()) {
             var set = request.getClusterMemberAttrSet();
-            var attributes = set.getMemberAttributes();
-            return publish(
-                    set.getMemberID(), new Member.Attributes(attributes.getName(), attributes.getClientUrlsList()));
+            return publish(set.getMemberID(), attributes(set));
         }
         var downgrade = request.getDowngradeInfoSet();
         var target = downgrade.getEnabled() ? MemberRows.readVersion(downgrade.getVer()) : null;
@@ -359,6 +379,31 @@ public final class Members {
     public static InternalRaftRequest.Builder setVersionV3(Version version) {
         return InternalRaftRequest.newBuilder()
                 .setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version.text()));
+    }
+
+    /// Adds the v2 form to a request of [#publishV3] or [#setVersionV3], unless all members at the cluster version read
+    /// v3 requests. etcd up to 3.6 applies the v2 form of such an entry, and 3.7 ignores it, so the entry is safe
+    /// whatever the members run.
+    ///
+    /// @param request with its header
+    public static void addV2Form(InternalRaftRequest.Builder request, @Nullable Version cluster) {
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(cluster)) {
+            return;
+        }
+        long id = request.getHeader().getID();
+        if (request.hasClusterMemberAttrSet()) {
+            var set = request.getClusterMemberAttrSet();
+            request.setV2(publish(id, set.getMemberID(), attributes(set)));
+        } else if (request.hasClusterVersionSet()
+                && !request.getClusterVersionSet().hasPrecondition()) {
+            request.setV2(
+                    put(id, MemberTree.VERSION, request.getClusterVersionSet().getVer()));
+        }
+    }
+
+    private static Member.Attributes attributes(ClusterMemberAttrSetRequest set) {
+        var attributes = set.getMemberAttributes();
+        return new Member.Attributes(attributes.getName(), attributes.getClientUrlsList());
     }
 
     /// The request that sets the cluster version only if version and members are still those of `expected`, and the

@@ -24,7 +24,8 @@ public sealed interface EntryPayload {
     /// Reads the data of an entry.
     ///
     /// Neither kind carries a mark. Like etcd: it is a v3 request if it reads strictly as one, else a v2
-    /// request if it reads strictly as that. A v3 request's own v2 field, which nobody writes, is unwrapped.
+    /// request if it reads strictly as that. A v3 request's own v2 field is unwrapped, unless the request has the
+    /// equivalent v3 form too.
     ///
     /// @throws InvalidProtocolBufferException if it is neither: the log is damaged or comes from another program
     static EntryPayload decode(byte[] data) throws InvalidProtocolBufferException {
@@ -33,7 +34,8 @@ public sealed interface EntryPayload {
         }
         if (WireValidator.V3.accepts(data)) {
             var request = parse(data);
-            return request.hasV2() ? new V2(request.getV2()) : new V3(request);
+            boolean hasV3Form = request.hasClusterMemberAttrSet() || request.hasClusterVersionSet();
+            return request.hasV2() && !hasV3Form ? new V2(request.getV2()) : new V3(request);
         }
         if (WireValidator.V2.accepts(data)) {
             return new V2(Request.parseFrom(data));

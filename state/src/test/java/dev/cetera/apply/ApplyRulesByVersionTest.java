@@ -99,7 +99,7 @@ class ApplyRulesByVersionTest {
         assertThat(apply(ask(txn(op(put("own", "v").setPrevKv(true)))))).isEqualTo(since(4, denied));
         assertThat(apply(ask(txn(op(put("own", "v").setLease(7)))))).isEqualTo(since(4, denied));
         assertThat(apply(ask(txn(op(put("own", "v"))).addFailure(op(Machine.range("x"))))))
-                .isEqualTo(since(7, denied));
+                .isEqualTo(denied);
     }
 
     @Test

@@ -35,6 +35,7 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.auth.AuthInfo;
+import dev.cetera.auth.Authorization;
 import dev.cetera.auth.Bcrypt;
 import dev.cetera.cluster.Members;
 import dev.cetera.disk.FakeDisk;
@@ -208,10 +209,9 @@ class AuthApplierTest {
         assertThat(revision()).isEqualTo(before);
         var authSnapshot = machine.state.accounts().now();
         assertThat(authSnapshot.enabled()).isTrue();
-        assertThat(authSnapshot.mayRead(new AuthInfo("u", before), bytes("a"), bytes("")))
-                .isNull();
-        assertThat(authSnapshot.mayRead(new AuthInfo("u", before), bytes("b"), bytes("")))
-                .isEqualTo(Refusal.PERMISSION_DENIED);
+        var access = Authorization.door(authSnapshot, new AuthInfo("u", before), (_, _) -> null, null);
+        assertThat(access.watch(bytes("a"), bytes(""))).isNull();
+        assertThat(access.watch(bytes("b"), bytes(""))).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
     private static byte[] bytes(String text) {

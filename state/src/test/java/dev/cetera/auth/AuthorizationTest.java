@@ -49,7 +49,7 @@ class AuthorizationTest {
                             lookUps++;
                             return leased.ceiling(from);
                         },
-                        null)
+                        _ -> false)
                 .lease(1);
     }
 

@@ -191,7 +191,7 @@ final class LogReplay {
             return true;
         }
         return payload instanceof EntryPayload.V3(var request)
-                && ((Members.concerns(request) && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(target))
+                && ((Members.concerns(request) && !request.hasV2() && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(target))
                         || (request.hasLeaseCheckpoint() && !Feature.LEASE_CHECKPOINTS.in(target)));
     }
 }

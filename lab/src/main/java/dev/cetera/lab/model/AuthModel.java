@@ -9,6 +9,7 @@ import dev.cetera.api.etcdserverpb.RequestHeader;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -94,12 +95,11 @@ public record AuthModel(
             return mayDelete(who, request.getDeleteRange());
         }
         if (request.hasTxn()) {
-            return Feature.DEEP_TXN_PERMISSIONS.in(cluster)
-                    ? mayDeepTxn(who, request.getTxn(), keysOfLease, Feature.TXN_RANGE_PERMISSIONS.in(cluster))
-                    : mayTxn(who, request.getTxn());
+            return mayTxn(who, request.getTxn())
+                    && mayInDepth(who, request.getTxn(), keysOfLease, Releases.applying(cluster));
         }
         if (request.hasLeaseRevoke()) {
-            return (Feature.ROOT_SKIPS_LEASE_KEYS.in(cluster) && isRoot(who))
+            return (Feature.SKIPS_LEASE_KEYS_FOR_ROOT.in(Releases.applying(cluster)) && isRoot(who))
                     || mayWriteAll(
                             who, keysOfLease.apply(request.getLeaseRevoke().getID()));
         }
@@ -137,27 +137,29 @@ public record AuthModel(
     }
 
     /// Everything is checked, except the ranges of the outermost transaction before 3.7.
-    private boolean mayDeepTxn(
+    private boolean mayInDepth(
             RequestHeader who,
             TxnRequest txn,
             LongFunction<? extends Collection<ByteString>> keysOfLease,
-            boolean ranges) {
+            Version release) {
         var ops = new ArrayList<RequestOp>(txn.getSuccessList());
         ops.addAll(txn.getFailureList());
-        return mayTxn(who, txn)
-                && ops.stream().allMatch(op -> switch (op.getRequestCase()) {
-                    case REQUEST_PUT -> mayPut(who, op.getRequestPut(), keysOfLease);
-                    case REQUEST_RANGE ->
-                        !ranges
-                                || may(
-                                        who,
-                                        Use.READ,
-                                        KeyRange.of(
-                                                op.getRequestRange().getKey(),
-                                                op.getRequestRange().getRangeEnd()));
-                    case REQUEST_TXN -> mayDeepTxn(who, op.getRequestTxn(), keysOfLease, true);
-                    case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> true;
-                });
+        return ops.stream().allMatch(op -> switch (op.getRequestCase()) {
+            case REQUEST_PUT ->
+                !Feature.CHECKS_TXN_PUT_OPTIONS.in(release) || mayPut(who, op.getRequestPut(), keysOfLease);
+            case REQUEST_RANGE ->
+                may(
+                        who,
+                        Use.READ,
+                        KeyRange.of(
+                                op.getRequestRange().getKey(),
+                                op.getRequestRange().getRangeEnd()));
+            case REQUEST_TXN ->
+                !Feature.CHECKS_NESTED_TXN.in(release)
+                        || (mayTxn(who, op.getRequestTxn())
+                                && mayInDepth(who, op.getRequestTxn(), keysOfLease, release));
+            case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> true;
+        });
     }
 
     private boolean mayPut(
@@ -222,7 +224,7 @@ public record AuthModel(
     /// What follows from a request that is allowed; the same when it changes nothing, for any reason.
     public AuthModel after(InternalRaftRequest request, @Nullable Version cluster) {
         if (request.hasAuthRoleGrantPermission()
-                && Feature.PERMISSION_RANGE_CHECK.in(cluster)
+                && Feature.CHECKS_PERMISSION_RANGE.in(Releases.applying(cluster))
                 && isEmpty(request.getAuthRoleGrantPermission().getPerm())) {
             return this;
         }

@@ -135,7 +135,11 @@ final class AuthProbes {
     private Authorization needs(String user) {
         var machine = host.engine().machine();
         var authSnapshot = machine.accounts().now();
-        return Authorization.door(authSnapshot, new Caller.User(user).under(authSnapshot), machine.leases()::nextKey);
+        return Authorization.door(
+                authSnapshot,
+                new Caller.User(user).under(authSnapshot),
+                machine.leases()::nextKey,
+                machine.members().now().version());
     }
 
     private InternalRaftRequest.Builder request(String user) {

@@ -45,6 +45,11 @@ final class CheckedTokenProvider implements TokenProvider {
     }
 
     @Override
+    public boolean mayNeedNextEntry(String token) {
+        return tokenProvider.mayNeedNextEntry(token);
+    }
+
+    @Override
     public @Nullable Claim read(String token) {
         var claim = tokenProvider.read(token);
         var session = twin.computeIfPresent(token, (_, before) -> used(before.user()));

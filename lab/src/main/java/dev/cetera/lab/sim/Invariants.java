@@ -316,6 +316,9 @@ final class Invariants implements LogView.Listener {
         }
         lookAtCommitted(host, now);
         ReferenceLog.check(
+                host.engine().divergence() == null,
+                () -> host + " takes itself for diverged: " + host.engine().divergence());
+        ReferenceLog.check(
                 Collections.disjoint(host.engine().confState().voters(), referenceLog.learners()),
                 () -> host + " counts the vote of a learner: " + host.engine().confState());
         lookAtLeader(host, now);

@@ -366,6 +366,17 @@ final class Network {
         }
 
         @Override
+        public List<Member> knownRemotes() {
+            return new TreeMap<>(byUrl)
+                    .entrySet().stream()
+                            .flatMap(url -> remotes.entrySet().stream()
+                                    .filter(remote ->
+                                            remote.getValue() == url.getValue() && !known.containsKey(remote.getKey()))
+                                    .map(remote -> Member.of(remote.getKey(), List.of(url.getKey()), "")))
+                            .toList();
+        }
+
+        @Override
         public OptionalLong activeSince(long member) {
             var to = find(member);
             return to == null || !connects(sender, to)

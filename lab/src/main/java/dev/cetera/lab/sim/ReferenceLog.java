@@ -38,6 +38,7 @@ import dev.cetera.raft.EntryType;
 import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.RaftCodec;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
@@ -389,7 +390,9 @@ final class ReferenceLog {
             var attributes = request.getClusterMemberAttrSet().getMemberAttributes();
             published.add(new Member.Attributes(attributes.getName(), attributes.getClientUrlsList()).json());
         } else if (request.hasClusterVersionSet()) {
-            v2StoreRebuiltFrom = Math.min(v2StoreRebuiltFrom, committed.size());
+            if (!request.hasV2() || Feature.BACKEND_MEMBERSHIP.in(clusterVersion)) {
+                v2StoreRebuiltFrom = Math.min(v2StoreRebuiltFrom, committed.size());
+            }
             if (request.getClusterVersionSet().hasPrecondition()) {
                 changeRelease(request.getClusterVersionSet());
             }
@@ -547,7 +550,7 @@ final class ReferenceLog {
 
     /// Below 3.5, only the puts of the transaction's own branches count.
     private boolean puts(TxnRequest txn) {
-        boolean nested = Feature.NESTED_PUTS_COST.in(clusterVersion);
+        boolean nested = Feature.COUNTS_NESTED_PUTS.in(Releases.applying(clusterVersion));
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
                 .anyMatch(op -> op.hasRequestPut() || (nested && op.hasRequestTxn() && puts(op.getRequestTxn())));
     }

@@ -7,6 +7,7 @@ import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.api.etcdserverpb.ResponseHeader;
 import dev.cetera.cluster.Member;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import java.util.List;
@@ -83,7 +84,7 @@ final class SimPeerClient implements PeerClient {
         return ask(member.peerUrls().getFirst(), (asked, answer) -> {
             // Without the program's name, members propose passwords in the clear, as the reference log expects.
             var own = asked.engine().versions();
-            answer.complete(new Versions(own.server(), own.cluster(), "", own.newest(), own.ready()));
+            answer.complete(new Versions(own.server(), own.cluster(), "", own.newest(), own.ready(), own.peersEtcd()));
         });
     }
 
@@ -155,6 +156,24 @@ final class SimPeerClient implements PeerClient {
                         .setHash(asked.told(hash.getHash()))
                         .build());
             }));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Progress> progress(Member member) {
+        return ask(member.peerUrls().getFirst(), (asked, answer) -> {
+            if (asked.engine().memberId() != member.id()) {
+                return;
+            }
+            // As in etcd's metrics, index and revisions are of different moments, in either order.
+            var first = asked.engine().progress();
+            asked.soon(asked.life(), network.delay(asked, asking), () -> {
+                var second = asked.engine().progress();
+                answer.complete(
+                        first.index() % 2 == 0
+                                ? new Progress(second.index(), first.revision(), first.authRevision())
+                                : new Progress(first.index(), second.revision(), second.authRevision()));
+            });
         });
     }
 }

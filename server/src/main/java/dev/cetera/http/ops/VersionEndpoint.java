@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// `/version`: the release of this member and the version of its cluster. Thread-safe.
 public final class VersionEndpoint implements HttpRouter.Handler {
     private static final String UNDECIDED = "not_decided";
+    private static final String PROGRAM = ",\"program\":\"cetera\"";
 
     private final Supplier<Version> release;
     private final Supplier<String> clusterVersion;
@@ -30,18 +31,20 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     }
 
     public static VersionEndpoint forPeers(Node node) {
-        return new VersionEndpoint(node::release, node::clusterVersion, () -> peerFields(node.readyVersion()));
+        return new VersionEndpoint(
+                node::release, node::clusterVersion, () -> peerFields(node.readyVersion(), node.lowestEtcdRelease()));
     }
 
     /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
-    private static String peerFields(@Nullable Version ready) {
-        return ",\"program\":\"cetera\",\"newest\":\"" + Releases.NEWEST.text() + "\",\"ready\":\""
-                + (ready == null ? "" : ready.text()) + "\"";
+    private static String peerFields(@Nullable Version ready, @Nullable Version etcd) {
+        return PROGRAM + ",\"newest\":\"" + Releases.NEWEST.text() + "\",\"ready\":\""
+                + (ready == null ? "" : ready.text()) + "\""
+                + (etcd == null ? "" : ",\"peersEtcd\":\"" + etcd.text() + "\"");
     }
 
     /// For a member that has not opened its data directory yet.
     public static VersionEndpoint undecided(Supplier<Version> release) {
-        return new VersionEndpoint(release, () -> UNDECIDED, () -> "");
+        return new VersionEndpoint(release, () -> UNDECIDED, () -> PROGRAM);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.cetera.node.apply;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AlarmMember;
 import dev.cetera.apply.ApplyResult;
+import dev.cetera.apply.ReleaseSource;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.MembershipRefusal;
@@ -11,6 +12,7 @@ import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.Compaction;
 import dev.cetera.mvcc.Outcome;
+import dev.cetera.node.Progress;
 import dev.cetera.node.raft.PendingProposals;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.snapshot.PendingSnapshots;
@@ -25,14 +27,17 @@ import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the state machine in order and completes the requests that wait for them.
 ///
-/// Confined to the "apply" loop, except [#appliedIndex].
+/// Confined to the "apply" loop, except [#appliedIndex], [#progress] and [#isWaiting].
 public final class Applier implements Loop.Work<Applier.Task> {
     public sealed interface Task {
         record Committed(List<Entry> entries) implements Task {}
@@ -53,6 +58,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
         /// Repeats a snapshot that [HandoverReadiness] requires and that could not be saved.
         record RetrySnapshot() implements Task {}
+
+        /// Signals that the releases for which a deferred entry waits may be known now.
+        record Resume() implements Task {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -119,10 +127,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
         void revoked(long lease);
 
-        /// A v2 request is applied; members' attributes and the cluster's version come that way.
-        void legacyApplied(long requestId);
-
-        /// A v3 request has set member attributes, the cluster version or the downgrade.
+        /// A request may have set member attributes, the cluster version or the downgrade.
         void clusterChanged();
 
         /// Entries up to `index` may not suit the cluster version, and must not reach new members.
@@ -156,6 +161,17 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private final SnapshotInstaller snapshotInstaller;
     private final PendingSnapshots pendingSnapshots;
     private final HandoverReadiness readiness;
+    private final ReleaseSource releases;
+    private final BooleanSupplier hasDiverged;
+
+    /// Entries and snapshots in log order. It is empty between batches unless its first entry was deferred.
+    private final ArrayDeque<Task> backlog = new ArrayDeque<>();
+
+    /// The last entry whose deferral was logged.
+    private long deferredIndex;
+
+    private volatile boolean waiting;
+    private volatile Progress progress;
 
     /// Raft's configuration at the last applied entry.
     private ConfState conf;
@@ -183,6 +199,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
             SnapshotInstaller snapshotInstaller,
             PendingSnapshots pendingSnapshots,
             HandoverReadiness readiness,
+            ReleaseSource releases,
+            BooleanSupplier hasDiverged,
             LogLimits logLimits,
             SnapshotMeta snapshot) {
         this.machine = machine;
@@ -207,6 +225,27 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.nextRefusalNanos = time.nanos();
         this.appliedIndex = snapshot.index();
         this.conf = snapshot.conf();
+        this.releases = releases;
+        this.hasDiverged = hasDiverged;
+        this.progress = progressOf(machine);
+    }
+
+    /// During a replay the state is that of the backend, which is ahead of the applied index.
+    private static Progress progressOf(StateMachine machine) {
+        return new Progress(
+                machine.backend().consistentIndex(),
+                machine.store().view().revision(),
+                machine.accounts().now().revision());
+    }
+
+    /// As of the last applied entry.
+    public Progress progress() {
+        return progress;
+    }
+
+    /// Whether an entry may be waiting for [Task.Resume].
+    public boolean isWaiting() {
+        return waiting;
     }
 
     public long appliedIndex() {
@@ -218,12 +257,16 @@ public final class Applier implements Loop.Work<Applier.Task> {
         boolean tidy = false;
         for (var task : batch) {
             switch (task) {
-                case Task.Committed(var entries) -> apply(entries);
+                case Task.Committed _, Task.Install _ -> {
+                    backlog.add(task);
+                    drainBacklog();
+                }
+                case Task.Resume() -> drainBacklog();
                 case Task.Demoted() -> {
                     machine.leases().demote();
                     effects.demoted();
                 }
-                case Task.Install(var snapshot) -> install(snapshot);
+
                 case Task.CreateSnapshot() -> {}
                 case Task.ReleaseMemory() -> tidy = true;
                 case Task.RetrySnapshot() -> {
@@ -243,13 +286,39 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    private void apply(List<Entry> entries) throws IOException {
+    private void drainBacklog() throws IOException {
+        while (!backlog.isEmpty()) {
+            var task = backlog.remove();
+            if (task instanceof Task.Install(var snapshot)) {
+                install(snapshot);
+            } else if (task instanceof Task.Committed(var entries)) {
+                int count = apply(entries);
+                if (count > 0) {
+                    endBatch(entries.get(count - 1));
+                }
+                if (count < entries.size()) {
+                    backlog.addFirst(new Task.Committed(entries.subList(count, entries.size())));
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Returns the number of entries before the first one that was deferred.
+    private int apply(List<Entry> entries) throws IOException {
+        int count = 0;
         for (var entry : entries) {
             var alarmsBefore = machine.alarms().list();
             var membersBefore = machine.members().now();
             long began = time.nanos();
             long growthsBefore = machine.growths();
-            var applied = machine.apply(entry, began, time.unixNanos());
+            var applied = machine.apply(entry, began, time.unixNanos(), this::releaseFor);
+            if (applied instanceof ApplyResult.Deferred(var feature)) {
+                logDeferral(entry, feature);
+                break;
+            }
+            count++;
+            progress = progressOf(machine);
             appliedIndex = entry.index();
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
@@ -284,7 +353,27 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 memoryAlarm.grew();
             }
         }
-        var last = entries.getLast();
+        return count;
+    }
+
+    /// The flag is set first, so that a response that arrives during the query causes a [Task.Resume].
+    private @Nullable Version releaseFor(long requestId, Version fallback) {
+        waiting = true;
+        var release = releases.releaseFor(requestId, fallback);
+        waiting = release == null;
+        return release;
+    }
+
+    private void logDeferral(Entry entry, Feature feature) {
+        if (entry.index() != deferredIndex) {
+            deferredIndex = entry.index();
+            LOG.info("entry " + entry.index()
+                    + " waits for the other members to report their releases: etcd releases apply it differently ("
+                    + feature + ")");
+        }
+    }
+
+    private void endBatch(Entry last) {
         effects.applied(last.index());
         if (last.index() < machine.membershipIndex()) {
             return;
@@ -319,6 +408,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         bytesSinceSnapshot = 0;
         appliedTerm = meta.term();
         conf = meta.conf();
+        progress = progressOf(machine);
         appliedIndex = meta.index();
         readiness.applied(machine.members().now().version());
         effects.installed(meta, unfinished);
@@ -328,13 +418,15 @@ public final class Applier implements Loop.Work<Applier.Task> {
     /// One at a time, between two batches: whoever asked may wait, and the clients of this member should not.
     private void makeDeparting() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
-            if (appliedTerm <= request.term() && appliedIndex >= machine.membershipIndex()) {
+            if (appliedTerm <= request.term()
+                    && appliedIndex >= machine.membershipIndex()
+                    && !hasDiverged.getAsBoolean()) {
                 var meta = new SnapshotMeta(appliedIndex, appliedTerm, conf);
                 effects.depart(new InstallSnapshot(
                         request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveLegacy())));
                 return;
             }
-            // Who asked was deposed since, and what is applied by now is not of its term.
+            // The state is of a later term than the request, or must not spread.
             pendingSnapshots.made();
             effects.notDeparted(request.to());
         }
@@ -342,7 +434,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private void conclude(ApplyResult applied) {
         switch (applied) {
-            case ApplyResult.Nothing() -> {}
+            case ApplyResult.Nothing(), ApplyResult.Deferred _ -> {}
             case ApplyResult.NewTerm(long term) -> {
                 // Other empty entries of a term only show who takes them.
                 boolean begins = term != begunTerm;
@@ -387,7 +479,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 if (waiting != null) {
                     waiting.done(outcome);
                 }
-                effects.legacyApplied(id);
+                effects.clusterChanged();
             }
             case ApplyResult.Configuration(var change, var refusal) -> {
                 conf = conf.with(change);

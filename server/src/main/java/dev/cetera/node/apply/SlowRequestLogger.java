@@ -57,6 +57,7 @@ public final class SlowRequestLogger {
             case ApplyResult.Compacting compacting -> compacting.outcome();
             case ApplyResult.Revoked revoked -> revoked.outcome();
             case ApplyResult.Nothing _,
+                    ApplyResult.Deferred _,
                     ApplyResult.NewTerm _,
                     ApplyResult.V2Applied _,
                     ApplyResult.ClusterRequest _,

@@ -285,7 +285,7 @@ public final class Bootstrap {
         recovered = loadBackendMembership(recovered, machine.machine());
         around.release()
                 .set(new StartRelease(disk, config)
-                        .ofRestart(memberId, members.now().version(), recovered.entries(), backend));
+                        .ofRestart(memberId, members.now().version(), recovered.entries(), backend, around.peers()));
         v2Deprecation.check(around.release().get(), snapshot, hasV2Content, recovered);
         if (isLeftBehind(memberId, recovered, machine.machine())) {
             recovered = goOnBehind(wal, recovered, machine.machine());

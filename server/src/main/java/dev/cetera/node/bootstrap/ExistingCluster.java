@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Joins a running cluster to which this member has already been added. The membership, this member's ID and the
@@ -54,7 +55,20 @@ final class ExistingCluster {
                 view.clusterId(),
                 List.of(),
                 view.members(),
-                Releases.presenting(version, config.initialRelease()));
+                VersionPolicy.isDecided(version)
+                        ? Releases.presenting(version, config.initialRelease())
+                        : provisionalRelease(members, own.id()));
+    }
+
+    /// The provisional version says nothing about the cluster's release, but its members do.
+    private Version provisionalRelease(List<Member> members, long own) throws StartException {
+        var releases = new RemoteCluster(around.peers())
+                .versions(members, own).stream()
+                        .flatMap(versions -> Stream.ofNullable(Version.parse(versions.server())))
+                        .toList();
+        return releases.isEmpty()
+                ? config.initialRelease()
+                : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
     }
 
     /// Who is there, for a member that was told who it is, and stopped before its log said anything of the others:

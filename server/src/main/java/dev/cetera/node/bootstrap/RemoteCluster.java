@@ -1,5 +1,6 @@
 package dev.cetera.node.bootstrap;
 
+import dev.cetera.cluster.Member;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
 import dev.cetera.node.spi.PeerClient;
@@ -15,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 /// Fetches a cluster's description from its members. It blocks the caller and is used only at startup.
 final class RemoteCluster {
     private static final Log LOG = Log.of("etcdserver");
+    private static final long VERSION_NANOS = 1_000_000_000L;
 
     /// The outcome of the query.
     sealed interface Result {}
@@ -47,6 +49,23 @@ final class RemoteCluster {
             }
         }
         return new NotFound(whyNot);
+    }
+
+    /// Requests the versions of all other members in parallel, and returns the responses that arrive in time.
+    List<PeerClient.Versions> versions(List<Member> members, long self) throws StartException {
+        var pending = members.stream()
+                .filter(member -> member.id() != self)
+                .map(peerClient::versions)
+                .toList();
+        var responses = new ArrayList<PeerClient.Versions>();
+        for (var response : pending) {
+            try {
+                responses.add(await(response, VERSION_NANOS));
+            } catch (PeerException failed) {
+                LOG.debug("a member did not report its version: " + failed.getMessage());
+            }
+        }
+        return responses;
     }
 
     /// @throws PeerException  when there is no answer in time, or it is none

@@ -9,10 +9,12 @@ import dev.cetera.disk.Disk;
 import dev.cetera.disk.OpenMode;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Snapshot;
+import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Determines the release that a member presents from its start until it has caught up with its cluster.
@@ -51,7 +54,10 @@ public final class StartRelease {
                 return config.initialRelease();
             }
             try (var backend = Snapshot.of(disk, config.backendFile())) {
-                return Releases.presenting(new StoredCluster(backend).version(), recorded());
+                var stored = new StoredCluster(backend);
+                var recorded = recorded();
+                return Releases.presenting(
+                        stored.version(), recorded.equals(Releases.DEFAULT) ? ofWriter(stored) : recorded);
             }
         } catch (IOException | RuntimeException reportedByBootstrap) {
             return Releases.DEFAULT;
@@ -81,7 +87,7 @@ public final class StartRelease {
     ///
     /// @param loaded the cluster version of the membership that it starts from
     /// @param entries the log after the snapshot
-    Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend)
+    Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend, PeerClient peers)
             throws IOException {
         var version = lastVersion(entries, loaded, backend);
         if (version == null) {
@@ -93,11 +99,39 @@ public final class StartRelease {
                 }
             }
         }
+        if (!VersionPolicy.isDecided(version) && recorded().equals(Releases.DEFAULT)) {
+            record(ofUndecidedCluster(memberId, backend, peers));
+        }
         var recorded = recorded();
         var found = Releases.presenting(version, recorded);
         return recorded.equals(Releases.DEFAULT) || hasPublished(memberId, backend)
                 ? found
                 : VersionPolicy.later(recorded, found);
+    }
+
+    /// A directory that etcd wrote before its cluster had decided on a version names no release. The etcd members that
+    /// run do.
+    private Version ofUndecidedCluster(long memberId, Backend backend, PeerClient peers) throws IOException {
+        try (var file = backend.snapshot()) {
+            var stored = new StoredCluster(file);
+            if (VersionPolicy.isDecided(stored.version())) {
+                return Releases.DEFAULT; // restored from a backup of 3.3 or earlier
+            }
+            var releases = new RemoteCluster(peers)
+                    .versions(stored.membership().members(), memberId).stream()
+                            .flatMap(versions -> Stream.ofNullable(versions.etcdRelease()))
+                            .toList();
+            return releases.isEmpty()
+                    ? ofWriter(stored)
+                    : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
+        }
+    }
+
+    /// What the backend alone shows of the release that wrote it before the cluster version was decided.
+    private Version ofWriter(StoredCluster stored) throws IOException {
+        return stored.hasTerm()
+                ? VersionPolicy.later(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
+                : Releases.DEFAULT;
     }
 
     private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise, Backend backend)

@@ -207,11 +207,6 @@ final class ApplyEffects implements Applier.Effects {
     }
 
     @Override
-    public void legacyApplied(long requestId) {
-        backgroundTasks.legacyApplied(requestId);
-    }
-
-    @Override
     public void clusterChanged() {
         backgroundTasks.clusterChanged();
     }

@@ -4,6 +4,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
+import dev.cetera.config.Clustering;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
@@ -12,6 +13,7 @@ import dev.cetera.loop.Loop;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.node.Callback;
+import dev.cetera.node.Progress;
 import dev.cetera.node.apply.Applier;
 import dev.cetera.node.apply.Committer;
 import dev.cetera.node.apply.HandoverReadiness;
@@ -33,6 +35,7 @@ import dev.cetera.node.raft.RaftLoop;
 import dev.cetera.node.raft.RequestIdGenerator;
 import dev.cetera.node.raft.TimeoutClassifier;
 import dev.cetera.node.raft.WalWriter;
+import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.snapshot.LogRetention;
 import dev.cetera.node.snapshot.PendingSnapshots;
 import dev.cetera.node.snapshot.ReceivedDatabases;
@@ -44,6 +47,7 @@ import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.RaftReceiver;
 import dev.cetera.node.spi.RaftTransport;
 import dev.cetera.node.task.BackgroundTasks;
+import dev.cetera.node.task.DivergenceCheck;
 import dev.cetera.raft.ConfState;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Raft;
@@ -52,11 +56,13 @@ import dev.cetera.raft.RecoveredState;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.token.TokenProvider;
+import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +100,10 @@ public final class Engine implements RaftReceiver {
     private final long clusterId;
     private final StateMachine machine;
     private final PeerClient peerClient;
+    private final PeerReleases peerReleases;
+    private final DivergenceCheck divergenceCheck;
+    private final boolean checksDivergence;
+    private final WalWriter walWriter;
     private final TokenProvider tokenProvider;
     private final PasswordHasher passwordHasher;
     private final Wal wal;
@@ -180,12 +190,25 @@ public final class Engine implements RaftReceiver {
                 MAX_UNAPPLIED_BYTES,
                 this::backendIsBehind);
         this.reads = new LinearizableReads(around.reading(), nodeMetrics);
-        this.proposer = new Proposer(config, memberId, time, ids, machine, loops::raft, this::isBehind);
+        this.peerReleases = new PeerReleases(
+                memberId,
+                members::now,
+                () -> status().leader(),
+                transport,
+                peerClient,
+                time,
+                config.clustering().restart() == Clustering.Restart.ALONE,
+                this::resumeApplying);
+        this.divergenceCheck = new DivergenceCheck(
+                memberId, members::now, this::progress, this::linearize, transport, peerClient, time);
+        this.checksDivergence = config.settings().gate("DivergenceCheck");
+        this.proposer =
+                new Proposer(config, memberId, time, ids, machine, loops::raft, this::isBehind, this::usableVersion);
         this.timeoutClassifier =
                 new TimeoutClassifier(memberId, transport, members::now, this::status, config.electionNanos());
         this.transfers = new LeaderTransfers(time, config.requestTimeoutNanos());
         this.backgroundTasks = new BackgroundTasks(
-                config, memberId, clusterId, machine, this::status, proposer, this::linearize, around);
+                config, memberId, clusterId, machine, this::status, proposer, this::linearize, peerReleases, around);
         this.removalHandler = new RemovalHandler(around.removed());
         this.received = new ReceivedDatabases(result.disk(), result.snapshots(), this::restore, time, nodeMetrics);
         this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
@@ -193,7 +216,7 @@ public final class Engine implements RaftReceiver {
         this.applier = applier(result, around.logLimits());
         var snapshot = result.recovered().snapshot();
         this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
-        var walWriter = new WalWriter(
+        this.walWriter = new WalWriter(
                 wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
         var committer = committer(result, around);
         this.diskStallStepDown = new DiskStallStepDown(
@@ -259,6 +282,8 @@ public final class Engine implements RaftReceiver {
                 new SnapshotInstaller(result.disk(), result.snapshots(), machine, membershipLogger),
                 pendingSnapshots,
                 readiness,
+                peerReleases,
+                () -> divergence() != null,
                 logLimits,
                 result.recovered().snapshot());
     }
@@ -369,7 +394,37 @@ public final class Engine implements RaftReceiver {
 
     /// Returns what this member reports to its peers about releases.
     public PeerClient.Versions versions() {
-        return PeerClient.Versions.ofCetera(release(), membership().version(), readyVersion());
+        return PeerClient.Versions.ofCetera(
+                release(), membership().version(), readyVersion(), peerReleases.lowestEtcd());
+    }
+
+    public PeerReleases peerReleases() {
+        return peerReleases;
+    }
+
+    /// See [PeerReleases#usableVersion].
+    public Version usableVersion() {
+        return peerReleases.usableVersion(release());
+    }
+
+    /// Whether the cluster version, or the release of an etcd member that is ahead of it, has a feature.
+    public boolean anyMemberMayHave(Feature feature) {
+        return feature.in(usableVersion()) || peerReleases.anyEtcdHas(feature);
+    }
+
+    public Progress progress() {
+        return applier.progress();
+    }
+
+    /// See [DivergenceCheck#diverged].
+    public CompletableFuture<String> diverged() {
+        return divergenceCheck.diverged().copy();
+    }
+
+    /// See [dev.cetera.node.Node#divergence].
+    public @Nullable String divergence() {
+        var diverged = divergenceCheck.diverged();
+        return diverged.isDone() ? diverged.join() : null;
     }
 
     /// See [HandoverReadiness].
@@ -649,6 +704,23 @@ public final class Engine implements RaftReceiver {
         // Before anything is proposed: leadership is only handed on when the others have all of the log.
         diskStallStepDown.check(now);
         backgroundTasks.sweep(now);
+        var _ = peerReleases.refresh();
+        resumeApplying();
+        if (walWriter.hasBufferedState()) {
+            loops.wal(new WalWriter.Task.Flush());
+        }
+        if (checksDivergence && status().leader() != 0) {
+            divergenceCheck.check();
+        }
+        if (divergence() != null && status().role() == Role.LEADER) {
+            loops.raft(new RaftLoop.Input.StepDown());
+        }
+    }
+
+    private void resumeApplying() {
+        if (applier.isWaiting()) {
+            loops.apply(new Applier.Task.Resume());
+        }
     }
 
     // ---- the end ----

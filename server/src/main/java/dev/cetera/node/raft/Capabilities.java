@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Rejects requests that must not be proposed at a cluster version. An entry must mean the same to every member: an
 /// older one would ignore the parts that it does not know and diverge, or crash at every start. Immutable.
 ///
-/// @param version null while the cluster has not agreed on one
+/// @param version the cluster version, or what stands for it while it is undecided
 public record Capabilities(@Nullable Version version) {
     /// Why a request must not be proposed; null if it may.
     @Nullable

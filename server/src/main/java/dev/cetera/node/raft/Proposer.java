@@ -19,11 +19,13 @@ import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.ConfChange;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Version;
 import dev.cetera.wal.Wal;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /// Proposes requests to raft and tracks the clients that wait for them. Each request is proposed at most once: if its
 /// outcome is unknown, it times out and is not retried.
@@ -37,6 +39,7 @@ public final class Proposer {
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
     private final BooleanSupplier isBehind;
+    private final Supplier<Version> usableVersion;
     private final GrowthAdmission growth;
     private final PendingProposals<Outcome<? extends Message>> requests = new PendingProposals<>();
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>();
@@ -44,6 +47,7 @@ public final class Proposer {
 
     /// @param raft     takes the proposals
     /// @param isBehind whether so much is still to be done here that new requests would fill the memory
+    /// @param usableVersion the version whose features may be proposed
     public Proposer(
             MemberConfig config,
             long memberId,
@@ -51,7 +55,9 @@ public final class Proposer {
             RequestIdGenerator ids,
             StateMachine machine,
             Consumer<RaftLoop.Input> raft,
-            BooleanSupplier isBehind) {
+            BooleanSupplier isBehind,
+            Supplier<Version> usableVersion) {
+        this.usableVersion = usableVersion;
         this.config = config;
         this.memberId = memberId;
         this.time = time;
@@ -105,7 +111,7 @@ public final class Proposer {
             AuthInfo authInfo,
             long inTerm,
             Callback<Outcome<? extends Message>> callback) {
-        var incapable = new Capabilities(machine.members().now().version()).refuses(request);
+        var incapable = new Capabilities(usableVersion.get()).refuses(request);
         if (incapable != null) {
             callback.refused(incapable);
             return;
@@ -153,12 +159,9 @@ public final class Proposer {
     public void proposeInternal(
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         long id = ids.next();
-        submit(
-                requests,
-                id,
-                request.setHeader(RequestHeader.newBuilder().setID(id)).build().toByteArray(),
-                inTerm,
-                callback);
+        request.setHeader(RequestHeader.newBuilder().setID(id));
+        Members.addV2Form(request, machine.members().now().version());
+        submit(requests, id, request.build().toByteArray(), inTerm, callback);
     }
 
     private <T> void submit(PendingProposals<T> pending, long id, byte[] data, long inTerm, Callback<T> callback) {
@@ -201,16 +204,9 @@ public final class Proposer {
     ///
     /// @return its id
     public long legacy(LongFunction<Request> request) {
-        return legacy(request, 0);
-    }
-
-    /// As above.
-    ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
-    public long legacy(LongFunction<Request> request, long inTerm) {
         long id = ids.next();
         long deadline = time.nanos() + config.requestTimeoutNanos();
-        raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), inTerm, deadline));
+        raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), 0, deadline));
         return id;
     }
 

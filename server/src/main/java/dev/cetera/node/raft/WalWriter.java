@@ -24,13 +24,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Any error is thrown and is fatal to the member, because the disk's contents are unknown after a failed sync.
 ///
-/// Confined to the "wal" loop.
+/// Confined to the "wal" loop, except [#hasBufferedState].
 public final class WalWriter implements Loop.Work<WalWriter.Task> {
     public sealed interface Task {
         record Append(Ready.Write write) implements Task {}
 
         /// A snapshot file is durable: its record goes into the log, and segments before it may go.
         record Snapshotted(SnapshotMeta meta) implements Task {}
+
+        /// Writes a buffered commit index to the file, without a sync, for tools that read the WAL of a running member.
+        record Flush() implements Task {}
     }
 
     /// Where the consequences go. None of it blocks.
@@ -59,6 +62,8 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     /// The newest snapshot that the log names.
     private long newestMark;
 
+    private volatile boolean buffered;
+
     /// @param newest the snapshot that the log goes on from
     public WalWriter(
             Wal wal,
@@ -77,6 +82,11 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         this.nodeMetrics = nodeMetrics;
     }
 
+    /// Whether the last write is still in memory, because it changed only the commit index.
+    public boolean hasBufferedState() {
+        return buffered;
+    }
+
     @Override
     public void on(List<Task> batch) throws IOException {
         @Nullable Persisted receipt = null;
@@ -93,6 +103,11 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                     sync |= write.sync();
                     messages.addAll(write.then());
                     receipt = write.done();
+                    buffered = true;
+                }
+                case Task.Flush() -> {
+                    wal.flush();
+                    buffered = false;
                 }
                 case Task.Snapshotted(var meta) -> {
                     var mark = new Wal.SnapshotMark(meta.index(), meta.term());
@@ -109,6 +124,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             wal.flush();
             nodeMetrics.walWritten(time.nanos() - began);
             wal.sync();
+            buffered = false;
             long took = time.nanos() - began;
             nodeMetrics.walSynced(took);
             if (took > SLOW_NANOS) {

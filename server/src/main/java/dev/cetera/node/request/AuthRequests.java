@@ -19,6 +19,8 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
+import dev.cetera.version.VersionPolicy;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +111,11 @@ final class AuthRequests {
             if (change.getPassword().isEmpty() && has(Feature.HASHED_PASSWORDS)) {
                 // As in etcd, the client may supply the hash; without one, the user can no longer log in.
                 var hash = change.getHashedPassword();
-                var form = new Form(hash.isEmpty() ? "" : engine.hashing().unknowable(), hash);
+                // Before the version is decided, a member may still hash the empty password, which would open the
+                // account.
+                boolean empty = hash.isEmpty()
+                        && VersionPolicy.isDecided(engine.membership().version());
+                var form = new Form(empty ? "" : engine.hashing().unknowable(), hash);
                 requests.propose(authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback);
                 return;
             }
@@ -124,7 +130,7 @@ final class AuthRequests {
                     authorizer, request, type, Callback.onTheWayTo(callback, _ -> callback.done(type.cast(ROOT_ROLE))));
         } else if (request.hasAuthRoleGrantPermission()
                 && AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())) {
-            if (has(Feature.PERMISSION_RANGE_CHECK)) {
+            if (has(Feature.CHECKS_PERMISSION_RANGE)) {
                 callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
                 return;
             }
@@ -141,7 +147,7 @@ final class AuthRequests {
     }
 
     private boolean has(Feature feature) {
-        return feature.in(engine.membership().version());
+        return feature.in(Releases.applying(engine.usableVersion()));
     }
 
     /// What would stop the process of every member of etcd 3.3 when it is applied.

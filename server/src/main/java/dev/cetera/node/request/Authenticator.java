@@ -16,6 +16,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.engine.Engine;
+import dev.cetera.token.SimpleTokenProvider;
 import dev.cetera.token.TokenProvider;
 import dev.cetera.version.Feature;
 import java.util.function.Supplier;
@@ -59,20 +60,33 @@ final class Authenticator {
         if (index < 0) {
             callback.refused(Refusal.INVALID_TOKEN);
         } else if (index <= engine.appliedIndex()) {
-            read(token, callback);
+            readAtIndex(token, index, callback);
         } else {
-            engine.whenApplied(index, new Callback<>() {
-                @Override
-                public void done(Long applied) {
-                    read(token, callback);
-                }
-
-                @Override
-                public void refused(Refusal why) {
-                    callback.refused(Refusal.INVALID_TOKEN);
-                }
-            });
+            engine.whenApplied(index, orInvalid(callback, () -> readAtIndex(token, index, callback)));
         }
+    }
+
+    /// A token's entry was committed before its client got it, so a linearizable read waits for that entry.
+    private void readAtIndex(String token, long index, Callback<Caller> callback) {
+        if (index == engine.appliedIndex() && tokenProvider.mayNeedNextEntry(token)) {
+            engine.linearize(orInvalid(callback, () -> read(token, callback)));
+        } else {
+            read(token, callback);
+        }
+    }
+
+    private static Callback<Long> orInvalid(Callback<Caller> callback, Runnable then) {
+        return new Callback<>() {
+            @Override
+            public void done(Long applied) {
+                then.run();
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                callback.refused(Refusal.INVALID_TOKEN);
+            }
+        };
     }
 
     private void read(String token, Callback<Caller> callback) {
@@ -88,7 +102,9 @@ final class Authenticator {
     }
 
     void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
-        engine.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback)));
+        var _ = engine.peerReleases()
+                .refresh()
+                .thenRun(() -> engine.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback))));
     }
 
     private void attempt(AuthenticateRequest request, int tries, Callback<AuthenticateResponse> callback) {
@@ -99,7 +115,7 @@ final class Authenticator {
         }
         if (under.hasNoPassword(request.getName())) {
             callback.refused(
-                    Feature.HASHED_PASSWORDS.in(engine.membership().version())
+                    Feature.HASHED_PASSWORDS.in(engine.usableVersion())
                             ? Refusal.NO_PASSWORD_USER
                             : Refusal.AUTH_FAILED);
             return;
@@ -140,13 +156,20 @@ final class Authenticator {
                             switch (outcome) {
                                 case Outcome.Done<? extends Message>(var response) -> {
                                     var token = newToken.signed().isEmpty()
-                                            ? ((AuthenticateResponse) response).getToken()
+                                            ? inPeersForm(((AuthenticateResponse) response).getToken())
                                             : newToken.signed();
                                     give(request, under, token, tries, callback);
                                 }
                                 case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
                             }
                         }));
+    }
+
+    /// Each release of etcd accepts only its own form of a simple token.
+    private String inPeersForm(String token) {
+        return !token.isEmpty() && engine.peerReleases().anyEtcdHas(Feature.TOKEN_NAMES_PREVIOUS_INDEX)
+                ? SimpleTokenProvider.withIndexOffset(token, -1)
+                : token;
     }
 
     /// The password may have been another one's by the time the log said yes.

@@ -30,7 +30,11 @@ record Authorizer(StateMachine machine, Caller caller) {
         if (!authSnapshot.enabled() || caller instanceof Caller.Member) {
             return null;
         }
-        return need.apply(Authorization.door(authSnapshot, caller.under(authSnapshot), machine.leases()::nextKey));
+        return need.apply(Authorization.door(
+                authSnapshot,
+                caller.under(authSnapshot),
+                machine.leases()::nextKey,
+                machine.members().now().version()));
     }
 
     /// Goes on if the caller may, and tells it otherwise.

@@ -271,8 +271,36 @@ final class KeyRequests {
     }
 
     private void propose(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
-        var change = InternalRaftRequest.newBuilder().setTxn(spelledOut(request));
+        var change = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(spelledOut(request)));
         propose(authorizer, change, deletedBy(request), TxnResponse.class, callback);
+    }
+
+    /// Older releases check no permissions in nested transactions, and their followers none for ranges. If the auth
+    /// revision changed after admission, members would disagree about a transaction that has nothing else. Such a
+    /// one has no comparison, so its failure branch never runs, and a write there makes every release check the
+    /// revision.
+    static TxnRequest withAuthGuard(TxnRequest request) {
+        if (request.getCompareCount() > 0
+                || operations(request).anyMatch(op -> op.hasRequestPut() || op.hasRequestDeleteRange())) {
+            return request;
+        }
+        return writtenKeys(request)
+                .findFirst()
+                .map(key -> request.toBuilder()
+                        .addFailure(RequestOp.newBuilder()
+                                .setRequestDeleteRange(
+                                        DeleteRangeRequest.newBuilder().setKey(key)))
+                        .build())
+                .orElse(request);
+    }
+
+    private static Stream<ByteString> writtenKeys(TxnRequest request) {
+        return operations(request).flatMap(op -> switch (op.getRequestCase()) {
+            case REQUEST_PUT -> Stream.of(op.getRequestPut().getKey());
+            case REQUEST_DELETE_RANGE -> Stream.of(op.getRequestDeleteRange().getKey());
+            case REQUEST_TXN -> writtenKeys(op.getRequestTxn());
+            case REQUEST_RANGE, REQUEST_NOT_SET -> Stream.empty();
+        });
     }
 
     /// An entry whose deletions no memory can hold would end every member, and again at each start.

@@ -111,7 +111,7 @@ final class LearnerPromotions {
     }
 
     private boolean isSupported(Callback<?> callback) {
-        var why = new Capabilities(engine.membership().version()).refusesLearners();
+        var why = new Capabilities(engine.usableVersion()).refusesLearners();
         if (why != null) {
             callback.refused(why);
         }

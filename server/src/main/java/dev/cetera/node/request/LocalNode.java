@@ -50,6 +50,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.Node;
+import dev.cetera.node.Progress;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.V2Backend;
@@ -238,6 +239,21 @@ public final class LocalNode implements Node {
     @Override
     public @Nullable Version readyVersion() {
         return engine.readyVersion();
+    }
+
+    @Override
+    public @Nullable Version lowestEtcdRelease() {
+        return engine.peerReleases().lowestEtcd();
+    }
+
+    @Override
+    public Progress progress() {
+        return engine.progress();
+    }
+
+    @Override
+    public @Nullable String divergence() {
+        return engine.divergence();
     }
 
     @Override

@@ -45,6 +45,12 @@ final class MaintenanceRequests {
     }
 
     void alarm(Authorizer authorizer, AlarmRequest request, Callback<AlarmResponse> callback) {
+        if (request.getAction() == AlarmAction.ACTIVATE
+                && request.getAlarm() == AlarmType.UNRECOGNIZED
+                && engine.peerReleases().anyEtcdHas(Feature.CRASHES_AT_UNKNOWN_ALARM)) {
+            callback.refused(Refusal.UNKNOWN_ALARM_TYPE);
+            return;
+        }
         if (raisesNothing(request)) {
             requests.enter(
                     authorizer, Authorization::root, callback, _ -> callback.done(AlarmResponse.getDefaultInstance()));
@@ -59,8 +65,7 @@ final class MaintenanceRequests {
     private boolean raisesNothing(AlarmRequest request) {
         return request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.NONE
-                && (request.getMemberID() == 0
-                        || Feature.ALARM_TYPE_CHECK.in(engine.membership().version()));
+                && (request.getMemberID() == 0 || Feature.ALARM_TYPE_CHECK.in(engine.usableVersion()));
     }
 
     void status(Callback<StatusResponse> callback) {
@@ -86,6 +91,9 @@ final class MaintenanceRequests {
         }
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
+        }
+        if (engine.divergence() != null) {
+            response.addErrors(Refusal.DIVERGED.text());
         }
         for (var alarm : engine.machine().alarms().list()) {
             response.addErrors(
@@ -128,10 +136,8 @@ final class MaintenanceRequests {
             engine.meters().hashedKeys(engine.time().nanos() - began);
             switch (hash) {
                 case Outcome.Done<KvHash>(var found)
-                when forPeer
-                        && found.ambiguous()
-                        && Feature.EMPTY_STORE_HASH_SKIPPED.in(
-                                engine.membership().version()) -> callback.refused(Refusal.COMPACTED);
+                when forPeer && found.ambiguous() && engine.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->
+                    callback.refused(Refusal.COMPACTED);
                 case Outcome.Done<KvHash>(var found) ->
                     callback.done(HashKVResponse.newBuilder()
                             .setHeader(ResponseHeader.newBuilder().setRevision(current ? found.revision() : 0))

@@ -125,7 +125,7 @@ final class MemberRequests {
     }
 
     private Capabilities capabilities() {
-        return new Capabilities(engine.membership().version());
+        return new Capabilities(engine.usableVersion());
     }
 
     private StrictReconfigCheck judge() {

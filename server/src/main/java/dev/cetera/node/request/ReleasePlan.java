@@ -133,8 +133,7 @@ final class ReleasePlan {
 
     private boolean survives(Report fixed, Step next) {
         return switch (next) {
-            case Step.SetVersion(var version, var _) ->
-                Feature.V3_MEMBERSHIP_ENTRIES.in(version) || Feature.READS_V2_ENTRIES.in(fixed.release());
+            case Step.SetVersion _ -> true;
             case Step.SetDowngrade(var to) ->
                 to == null
                         ? Feature.READS_V3_MEMBERSHIP_ENTRIES.in(fixed.release())

@@ -78,13 +78,8 @@ final class ReleaseRequests {
             case ReleasePlan.Step.SetDowngrade(var target) ->
                 proposer.proposeInternal(Members.setDowngrade(target), then(callback, response));
             case ReleasePlan.Step.SetVersion(var version, boolean conditional) -> {
-                if (conditional) {
-                    proposer.proposeInternal(Members.setVersionIf(now, version), then(callback, response));
-                } else if (Feature.V3_MEMBERSHIP_ENTRIES.in(version)) {
-                    proposer.proposeInternal(Members.setVersionV3(version), then(callback, response));
-                } else {
-                    proposer.proposeV2(Members.setVersion(0, version), then(callback, response));
-                }
+                var request = conditional ? Members.setVersionIf(now, version) : Members.setVersionV3(version);
+                proposer.proposeInternal(request, then(callback, response));
             }
         }
     }

@@ -1,6 +1,7 @@
 package dev.cetera.node.request;
 
 import com.google.protobuf.ByteString;
+import dev.cetera.api.Refusal;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.cluster.Membership;
 import dev.cetera.node.BlockingExecutor;
@@ -9,6 +10,7 @@ import dev.cetera.node.V2Backend;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Reader;
+import dev.cetera.version.Feature;
 
 /// Implements [V2Backend] on an [Engine]. Thread-safe.
 ///
@@ -21,7 +23,14 @@ record V2Requests(Engine engine, BlockingExecutor passwords) implements V2Backen
 
     @Override
     public void propose(Request request, Callback<V2Outcome> callback) {
-        engine.proposer().proposeV2(request, callback);
+        var peers = engine.peerReleases();
+        var _ = peers.refresh().thenRun(() -> {
+            if (peers.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
+                callback.refused(Refusal.NOT_CAPABLE);
+            } else {
+                engine.proposer().proposeV2(request, callback);
+            }
+        });
     }
 
     @Override

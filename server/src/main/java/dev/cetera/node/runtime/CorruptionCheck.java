@@ -56,6 +56,11 @@ public final class CorruptionCheck {
 
         boolean leads();
 
+        /// Whether a member may run a release with this feature although the cluster version lacks it.
+        default boolean anyMemberMayHave(Feature feature) {
+            return false;
+        }
+
         /// Has an alarm raised for a member, if it can be done.
         void raiseCorrupt(long member);
     }
@@ -212,7 +217,8 @@ public final class CorruptionCheck {
 
     private boolean isComparable(KvHash own) {
         return !own.ambiguous()
-                || !Feature.EMPTY_STORE_HASH_SKIPPED.in(members.get().version());
+                || !(Feature.EMPTY_STORE_HASH_SKIPPED.in(members.get().version())
+                        || localState.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED));
     }
 
     // ---- compaction hashes ----

@@ -13,6 +13,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.raft.Role;
+import dev.cetera.version.Feature;
 import java.util.List;
 
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
@@ -52,6 +53,11 @@ final class LocalHasher implements CorruptionCheck.LocalState {
     @Override
     public boolean leads() {
         return engine.status().role() == Role.LEADER;
+    }
+
+    @Override
+    public boolean anyMemberMayHave(Feature feature) {
+        return engine.anyMemberMayHave(feature);
     }
 
     @Override

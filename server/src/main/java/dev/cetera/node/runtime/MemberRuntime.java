@@ -162,6 +162,11 @@ public final class MemberRuntime implements AutoCloseable {
         return published.copy();
     }
 
+    /// Completes if the member is found to differ from the majority of its cluster.
+    public CompletableFuture<String> diverged() {
+        return engine.diverged();
+    }
+
     /// The keys and their history, for watchers.
     public Store store() {
         return store;

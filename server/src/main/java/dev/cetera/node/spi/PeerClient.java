@@ -5,6 +5,7 @@ import dev.cetera.api.etcdserverpb.HashKVResponse;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cetera.api.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cetera.cluster.Member;
+import dev.cetera.node.Progress;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
@@ -34,26 +35,34 @@ public interface PeerClient {
     /// @param program `cetera`; empty for one of etcd, which does not say
     /// @param newest  the newest release that it can present; empty if it presents only `server`
     /// @param ready   the cluster version for which etcd can take over its directory; empty if none or unknown
-    record Versions(String server, String cluster, String program, String newest, String ready) {
+    /// @param peersEtcd the lowest release that it knows of its etcd peers; empty if it knows none
+    record Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
         private static final String OURS = "cetera";
 
-        public static Versions ofCetera(Version release, @Nullable Version cluster, @Nullable Version ready) {
+        public static Versions ofCetera(
+                Version release, @Nullable Version cluster, @Nullable Version ready, @Nullable Version peersEtcd) {
             return new Versions(
                     release.text(),
                     cluster == null ? "not_decided" : cluster.text(),
                     OURS,
                     Releases.NEWEST.text(),
-                    ready == null ? "" : ready.text());
+                    ready == null ? "" : ready.text(),
+                    peersEtcd == null ? "" : peersEtcd.text());
         }
 
         /// Of a member that presents one release.
         public Versions(String server, String cluster, String program) {
-            this(server, cluster, program, "", "");
+            this(server, cluster, program, "", "", "");
         }
 
         /// Of a member of etcd.
         public Versions(String server, String cluster) {
             this(server, cluster, "");
+        }
+
+        /// Its release if it is a member of etcd; else null.
+        public @Nullable Version etcdRelease() {
+            return program.isEmpty() && !followsCluster() ? Version.parse(server) : null;
         }
 
         /// Whether it changes its release with the cluster version.
@@ -104,6 +113,11 @@ public interface PeerClient {
     ///
     /// @param revision the revision to hash up to, or 0 for the member's current revision
     CompletableFuture<HashKVResponse> hashKv(Member member, long revision);
+
+    /// Fetches how far a member has applied the log. For etcd, the three values may be of slightly different moments.
+    default CompletableFuture<Progress> progress(Member member) {
+        return CompletableFuture.failedFuture(new PeerException("this client cannot fetch a member's progress"));
+    }
 
     /// A client for a member without peers.
     PeerClient NONE = new PeerClient() {

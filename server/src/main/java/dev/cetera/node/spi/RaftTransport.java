@@ -25,6 +25,11 @@ public interface RaftTransport {
     /// Adds members that are not yet in this member's log, so that it can respond to them.
     void remotes(List<Member> others);
 
+    /// Returns the members that this member can reach although they are not yet in its log.
+    default List<Member> knownRemotes() {
+        return List.of();
+    }
+
     /// Returns the [dev.cetera.loop.TimeSource#nanos] time since which `member` has been continuously reachable, or
     /// empty if it is unreachable.
     OptionalLong activeSince(long member);

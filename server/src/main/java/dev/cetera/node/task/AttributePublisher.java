@@ -11,12 +11,12 @@ import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.raft.Status;
 import dev.cetera.version.Feature;
 import dev.cetera.version.PresentedRelease;
 import dev.cetera.version.Releases;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -39,12 +39,10 @@ final class AttributePublisher {
     private final Proposer proposer;
     private final Consumer<Callback<Long>> linearize;
     private final PresentedRelease release;
+    private final PeerReleases peerReleases;
     private final Runnable beforePublished;
     private final Runnable published;
     private final RetryGuard retryGuard = new RetryGuard();
-
-    /// Of the attempt under way; 0 for none.
-    private final AtomicLong requestId = new AtomicLong();
 
     private volatile boolean known;
 
@@ -64,6 +62,7 @@ final class AttributePublisher {
             Supplier<Membership> members,
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
+            PeerReleases peerReleases,
             PresentedRelease release,
             Runnable beforePublished,
             Runnable published) {
@@ -75,6 +74,7 @@ final class AttributePublisher {
         this.members = members;
         this.proposer = proposer;
         this.linearize = linearize;
+        this.peerReleases = peerReleases;
         this.release = release;
         this.beforePublished = beforePublished;
         this.published = published;
@@ -95,7 +95,8 @@ final class AttributePublisher {
         linearize.accept(attempt(() -> {
             caughtUp = true;
             followCluster();
-            publish();
+            // What clients may propose can depend on the releases of the other members.
+            var _ = peerReleases.refresh().thenRun(this::publish);
         }));
     }
 
@@ -125,21 +126,7 @@ final class AttributePublisher {
     private void publish() {
         var attributes = new Member.Attributes(config.name(), config.clientUrls());
         proposed = true;
-        if (Feature.V3_MEMBERSHIP_ENTRIES.in(release.get())) {
-            proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::known));
-            return;
-        }
-        proposer.legacy(id -> {
-            requestId.set(id);
-            return Members.publish(id, memberId, attributes);
-        });
-    }
-
-    /// A request of the v2 API was applied.
-    void applied(long id) {
-        if (id != 0 && requestId.compareAndSet(id, 0)) {
-            known();
-        }
+        proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::known));
     }
 
     /// The membership came as a whole, perhaps with what this member has published in it.
@@ -148,7 +135,7 @@ final class AttributePublisher {
         if (proposed
                 && self != null
                 && self.attributes().equals(new Member.Attributes(config.name(), config.clientUrls()))) {
-            requestId.set(0);
+
             known();
         }
     }

@@ -12,6 +12,7 @@ import dev.cetera.node.lease.LeaseRenewer;
 import dev.cetera.node.lease.LeaseRouter;
 import dev.cetera.node.raft.NoLeaderNotifier;
 import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.release.PeerReleases;
 import dev.cetera.node.spi.MemberConfig;
 import dev.cetera.node.spi.NodeEnvironment;
 import dev.cetera.raft.Status;
@@ -50,6 +51,7 @@ public final class BackgroundTasks {
             Supplier<Status> status,
             Proposer proposer,
             Consumer<Callback<Long>> linearize,
+            PeerReleases peerReleases,
             NodeEnvironment around) {
         this.time = around.time();
         this.leaseCheckpointer = new LeaseCheckpointer(
@@ -63,7 +65,7 @@ public final class BackgroundTasks {
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter = new LeaseRouter(leaseRenewer, questions, machine.leases(), around.peers(), time, config);
         this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.meters());
-        this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer);
+        this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer, peerReleases);
         this.attributePublisher = new AttributePublisher(
                 config,
                 memberId,
@@ -73,6 +75,7 @@ public final class BackgroundTasks {
                 machine.members()::now,
                 proposer,
                 linearize,
+                peerReleases,
                 around.release(),
                 around.beforePublished(),
                 around.published());
@@ -83,6 +86,7 @@ public final class BackgroundTasks {
                 time,
                 status,
                 proposer,
+                linearize,
                 around.release(),
                 config.settings().duration("downgrade-check-time").toNanos());
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
@@ -155,12 +159,6 @@ public final class BackgroundTasks {
 
     public void revoked(long lease) {
         leaseRenewer.revoked(lease);
-    }
-
-    /// A request of the v2 API was applied; members' attributes and the cluster's version come that way.
-    public void legacyApplied(long requestId) {
-        attributePublisher.applied(requestId);
-        clusterChanged();
     }
 
     /// Member attributes, the cluster version or the downgrade may have changed.

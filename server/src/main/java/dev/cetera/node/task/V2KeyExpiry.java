@@ -3,9 +3,11 @@ package dev.cetera.node.task;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.raft.Proposer;
+import dev.cetera.node.release.PeerReleases;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import dev.cetera.v2.V2Store;
+import dev.cetera.version.Feature;
 import java.util.function.Supplier;
 
 /// Proposes, on the leader, the expiry of v2 keys, which clients of etcd members may have set with a TTL. All members
@@ -17,8 +19,10 @@ final class V2KeyExpiry {
     private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
+    private final PeerReleases peers;
 
-    V2KeyExpiry(StateMachine machine, TimeSource time, Supplier<Status> status, Proposer proposer) {
+    V2KeyExpiry(StateMachine machine, TimeSource time, Supplier<Status> status, Proposer proposer, PeerReleases peers) {
+        this.peers = peers;
         this.machine = machine;
         this.time = time;
         this.status = status;
@@ -28,7 +32,10 @@ final class V2KeyExpiry {
     /// Every 500 ms, as in etcd, which also proposes it when there is nothing to end yet.
     void check() {
         long now = time.unixNanos();
-        if (status.get().role() == Role.LEADER && machine.haveLegacyKeysEnded(now)) {
+        if (status.get().role() == Role.LEADER
+                && machine.haveLegacyKeysEnded(now)
+                && peers.refresh().isDone()
+                && !peers.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
             proposer.legacy(id -> V2Store.sync(id, now));
         }
     }

@@ -1,11 +1,13 @@
 package dev.cetera.node.task;
 
+import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.logs.LogEvent;
+import dev.cetera.loop.RetryGuard;
 import dev.cetera.loop.TimeSource;
 import dev.cetera.node.Callback;
 import dev.cetera.node.raft.Proposer;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +53,8 @@ final class VersionMonitor {
     private final Supplier<Status> status;
     private final Proposer proposer;
     private final Supplier<Version> presented;
+    private final Consumer<Callback<Long>> linearize;
+    private final RetryGuard adoption = new RetryGuard();
     private final long downgradeCheckNanos;
 
     private final PatchReleaseWarnings patchWarnings = new PatchReleaseWarnings(LOG::warning);
@@ -77,6 +82,7 @@ final class VersionMonitor {
             TimeSource time,
             Supplier<Status> status,
             Proposer proposer,
+            Consumer<Callback<Long>> linearize,
             Supplier<Version> presented,
             long downgradeCheckNanos) {
         this.memberId = memberId;
@@ -85,6 +91,7 @@ final class VersionMonitor {
         this.time = time;
         this.status = status;
         this.proposer = proposer;
+        this.linearize = linearize;
         this.presented = presented;
         this.downgradeCheckNanos = downgradeCheckNanos;
         this.nextDowngradeCheckNanos = time.nanos();
@@ -94,6 +101,9 @@ final class VersionMonitor {
     /// To be called often; a round begins when it is time. It is also time when somebody has come who may be what
     /// a higher version was waiting for: every member publishes its name when it starts.
     void check() {
+        if (members.now().version() == null) {
+            adoptLeadersVersion();
+        }
         if (members.now().version() == null
                 && time.nanos() - lastNanos >= FOUNDING_NANOS
                 && open.compareAndSet(true, false)) {
@@ -240,14 +250,39 @@ final class VersionMonitor {
         }
     }
 
-    /// The entry must suit the members of both the old and the new version.
     private void propose(Version version) {
-        var known = version.equals(VersionPolicy.MIN_CLUSTER) ? ownRelease() : version;
-        if (Feature.V3_MEMBERSHIP_ENTRIES.in(VersionPolicy.later(members.now().version(), known))) {
-            proposer.proposeInternal(Members.setVersionV3(version), term, Callback.ignoring());
-        } else {
-            proposer.legacy(id -> Members.setVersion(id, version), term);
+        proposer.proposeInternal(Members.setVersionV3(version), term, Callback.ignoring());
+    }
+
+    /// After a restore, etcd 3.6 and later take the cluster version from the backup, so their leader proposes none. A
+    /// follower that is up to date and still has no version puts the leader's into the log.
+    private void adoptLeadersVersion() {
+        var leader = members.now().member(status.get().leader());
+        if (leader == null || leader.id() == memberId || !adoption.begin(time.nanos(), ROUND_NANOS)) {
+            return;
         }
+        var _ = peerClient.versions(leader).thenAccept(versions -> {
+            var version = Version.parse(versions.cluster());
+            if (version == null) {
+                adoption.end();
+                return;
+            }
+            linearize.accept(new Callback<>() {
+                @Override
+                public void done(Long index) {
+                    if (members.now().version() == null) {
+                        LOG.info("proposing the leader's cluster version " + version.shortText()
+                                + ", which is not in the log");
+                        proposer.proposeInternal(Members.setVersionV3(version), Callback.ignoring());
+                    }
+                }
+
+                @Override
+                public void refused(Refusal why) {
+                    adoption.end();
+                }
+            });
+        });
     }
 
     private void endDowngradeIfComplete(List<Release> releases) {

@@ -54,6 +54,8 @@ public final class PeerEndpoints {
                 pages::members,
                 "/members/hashkv",
                 pages::hashKv,
+                "/members/progress",
+                pages::progress,
                 PROMOTE,
                 pages::promote,
                 "/downgrade/enabled",
@@ -74,6 +76,16 @@ public final class PeerEndpoints {
         reply.accept(
                 request.method().equals("GET")
                         ? list(node.members()).with(CLUSTER_ID, clusterId())
+                        : Response.notAllowed("GET"));
+    }
+
+    /// Cetera's own endpoint, for the divergence check.
+    private void progress(Request request, Consumer<Response> reply) {
+        var now = node.progress();
+        reply.accept(
+                request.method().equals("GET")
+                        ? Response.json("{\"id\":\"" + Long.toHexString(node.memberId()) + "\",\"index\":" + now.index()
+                                + ",\"revision\":" + now.revision() + ",\"authRevision\":" + now.authRevision() + "}")
                         : Response.notAllowed("GET"));
     }
 

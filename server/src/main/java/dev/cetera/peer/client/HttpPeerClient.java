@@ -17,6 +17,7 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
+import dev.cetera.node.Progress;
 import dev.cetera.node.spi.PeerClient;
 import dev.cetera.node.spi.PeerException;
 import dev.cetera.tls.ClientTls;
@@ -24,6 +25,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +55,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     private final PeerHttpClient http;
     private final HashKvClient hashes;
+    private final ProgressClient progress;
     private final long requestNanos;
     private final LongSupplier clusterId;
 
@@ -76,6 +79,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         this.http = new PeerHttpClient(eventLoops, tls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver);
         this.requestNanos = BASE_NANOS + 2 * electionNanos;
         this.hashes = new HashKvClient(eventLoops, tls, http, requestNanos, addressResolver);
+        this.progress = new ProgressClient(
+                http,
+                clientTls -> new PeerHttpClient(
+                        eventLoops, clientTls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver),
+                requestNanos);
         this.clusterId = clusterId;
     }
 
@@ -109,7 +117,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("etcdcluster")),
                     text(object.get("program")),
                     text(object.get("newest")),
-                    text(object.get("ready")));
+                    text(object.get("ready")),
+                    text(object.get("peersEtcd")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
                     + MemberId.text(member.id()) + " (malformed version response: " + shown(answered) + ")");
@@ -264,6 +273,16 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return inOrder(member, url -> hashes.ask(url, revision, cluster));
     }
 
+    /// Sets the TLS settings for client URLs, where etcd members report their progress. They are loaded at first use.
+    public void dialClientUrlsWith(Callable<ClientTls> tls) {
+        progress.dialClientUrlsWith(tls);
+    }
+
+    @Override
+    public CompletableFuture<Progress> progress(Member member) {
+        return progress.fetch(member);
+    }
+
     // ---- how it is asked ----
 
     private static PeerHttpClient.Call get(String url, String path, long nanos) {
@@ -318,5 +337,6 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     public void close() {
         http.close();
         hashes.close();
+        progress.close();
     }
 }

@@ -230,6 +230,11 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         }
     }
 
+    @Override
+    public List<Member> knownRemotes() {
+        return remotes.values().stream().map(Remote::member).toList();
+    }
+
     /// Somebody with this id said so, or was found among the members. Whoever is a member is none.
     synchronized void addRemote(long id, List<String> peerUrls) {
         var known = around;

@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.cluster.Member;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.raft.Message;
 import io.netty.channel.EventLoop;
@@ -9,6 +10,7 @@ import java.util.List;
 /// through a [Pipeline] only. Thread-safe.
 final class Remote {
     private final long id;
+    private final List<PeerUrl> urls;
     private final PeerContext around;
     private final EventLoop loop;
     private final PeerStatus status;
@@ -16,11 +18,16 @@ final class Remote {
 
     Remote(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
         this.id = id;
+        this.urls = List.copyOf(urls);
         this.around = around;
         this.loop = loop;
         status = new PeerStatus(
                 id, around.time(), around.log(), () -> around.meters().disconnected(id));
         pipeline = new Pipeline(id, status, new UrlPicker(urls), around, loop);
+    }
+
+    Member member() {
+        return Member.of(id, urls.stream().map(PeerUrl::toString).toList(), "");
     }
 
     /// Nothing is written before [#wake].

@@ -18,6 +18,7 @@ import dev.cetera.mvcc.RangeResult;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
+import dev.cetera.node.Progress;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.SteppedEngine.Kept;
 import dev.cetera.node.request.LocalNode;
@@ -318,6 +319,9 @@ public final class InMemoryCluster implements AutoCloseable {
     /// Whether members report their own versions instead of the ones above.
     boolean reportsTruly;
 
+    /// The members that respond to a request for their version.
+    Predicate<One> reportsVersion = _ -> true;
+
     /// By member ID, the etcd releases that are reported instead of a member's own.
     final Map<Long, String> fixedReleases = new LinkedHashMap<>();
 
@@ -331,6 +335,8 @@ public final class InMemoryCluster implements AutoCloseable {
 
     /// Asked about leases.
     public int questions;
+
+    int progressRequests;
 
     /// All of a cluster that is to be founded; none is started.
     public InMemoryCluster(String... names) {
@@ -537,7 +543,7 @@ public final class InMemoryCluster implements AutoCloseable {
         @Override
         public CompletableFuture<Versions> versions(dev.cetera.cluster.Member member) {
             var one = byId(member.id());
-            if (one == null) {
+            if (one == null || !reportsVersion.test(one)) {
                 return silence ? new CompletableFuture<>() : nobody();
             }
             if (reportsTruly) {
@@ -546,9 +552,24 @@ public final class InMemoryCluster implements AutoCloseable {
                 return CompletableFuture.completedFuture(
                         fixed != null
                                 ? new Versions(fixed, own.cluster())
-                                : new Versions(own.server(), own.cluster(), program, own.newest(), own.ready()));
+                                : new Versions(
+                                        own.server(),
+                                        own.cluster(),
+                                        program,
+                                        own.newest(),
+                                        own.ready(),
+                                        own.peersEtcd()));
             }
             return CompletableFuture.completedFuture(new Versions(release, clusterVersion, program));
+        }
+
+        @Override
+        public CompletableFuture<Progress> progress(dev.cetera.cluster.Member member) {
+            progressRequests++;
+            var one = reachable(member);
+            return one == null
+                    ? nobody()
+                    : CompletableFuture.completedFuture(one.engine().progress());
         }
 
         @Override

@@ -8,6 +8,7 @@ import dev.cetera.node.engine.SteppedEngine;
 import dev.cetera.node.raft.Proposer;
 import dev.cetera.node.raft.RequestIdGenerator;
 import dev.cetera.node.spi.NodeMetrics;
+import dev.cetera.version.Releases;
 import org.junit.jupiter.api.Test;
 
 class LeaseExpiryTest {
@@ -24,7 +25,15 @@ class LeaseExpiryTest {
             var time = member.time();
             var machine = member.engine.machine();
             var config = SteppedEngine.Settings.DEFAULTS.config();
-            var behind = new Proposer(config, 1, time, new RequestIdGenerator(1, 0), machine, _ -> {}, () -> true);
+            var behind = new Proposer(
+                    config,
+                    1,
+                    time,
+                    new RequestIdGenerator(1, 0),
+                    machine,
+                    _ -> {},
+                    () -> true,
+                    () -> Releases.DEFAULT);
             var expiry = new LeaseExpiry(machine.leases(), machine.alarms(), behind, time, NodeMetrics.NONE);
             expiry.promoted(1);
             for (int second = 1; second <= 2; second++) {

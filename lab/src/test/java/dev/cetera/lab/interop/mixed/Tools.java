@@ -2,14 +2,17 @@ package dev.cetera.lab.interop.mixed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Runs client programs that must succeed. Each of them has its own timeout.
@@ -18,13 +21,33 @@ final class Tools {
 
     /// Runs etcdctl 3.7 against `member`, and returns its output.
     static String etcdctl(Member member, String... arguments) throws IOException, InterruptedException {
+        return run(etcdctlCommand(member, arguments));
+    }
+
+    /// Restores a backup with etcdutl 3.7 for one founder of `cluster`.
+    static void restore(Path backup, Cluster cluster, Member member) throws IOException, InterruptedException {
+        var founders = cluster.members().stream()
+                .map(each -> each.name() + "=" + each.peerUrl())
+                .collect(Collectors.joining(","));
+        run(List.of(
+                ReferencePrograms.path("etcdctl-3.7", "etcdutl").toString(),
+                "snapshot",
+                "restore",
+                backup.toString(),
+                "--name=" + member.name(),
+                "--data-dir=" + member.dataDir(),
+                "--initial-cluster=" + founders,
+                "--initial-advertise-peer-urls=" + member.peerUrl()));
+    }
+
+    private static List<String> etcdctlCommand(Member member, String... arguments) {
         var command = new ArrayList<>(List.of(
                 ReferencePrograms.path("etcdctl-3.7", "etcdctl").toString(),
                 "--endpoints=" + member.endpoint(),
                 "--command-timeout=30s",
                 "--dial-timeout=30s"));
         command.addAll(List.of(arguments));
-        return run(command);
+        return command;
     }
 
     /// Returns the command line of ceteractl for `member`. A change of release gives up after a minute.

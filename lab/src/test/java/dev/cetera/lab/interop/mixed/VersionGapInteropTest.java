@@ -1,0 +1,163 @@
+package dev.cetera.lab.interop.mixed;
+
+import static dev.cetera.lab.interop.mixed.MixedCluster.CETERA;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Member;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Await;
+import dev.cetera.testkit.Evidence;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Clusters whose version differs from the release of their Go members: before the version is decided, after a
+/// restore, and when Cetera holds it back.
+@Tag("interop")
+class VersionGapInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    private Cluster cluster() throws Exception {
+        return evidence.closing(Cluster.of(evidence.directory(), 3, "--bcrypt-cost=4"));
+    }
+
+    /// Starts two of the three founders, which leaves the cluster at the provisional version.
+    private static void startTwo(Cluster cluster, Program go) throws Exception {
+        // A member's reserved ports accept connections until its first start, and Go waits for a response without
+        // limit.
+        cluster.member(2).launch(new Program("true", List.of("true"), Map.of()));
+        cluster.member(0).launch(go);
+        cluster.member(1).start(go);
+        cluster.member(0).awaitHealthy(Cluster.PATIENCE);
+        awaitVersion(cluster, cluster.member(0), "3.0");
+    }
+
+    private static void awaitVersion(Cluster cluster, Member member, String version) {
+        cluster.eventually(
+                member.name() + " reports the cluster version " + version,
+                () -> member.get("/version").body().contains("\"etcdcluster\":\"" + version + ".0\""));
+    }
+
+    /// Debian's 3.4.23 accepts the permission, unlike the last patch release of 3.4.
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"3.4, OK", "3.5, etcdserver: invalid auth management"})
+    void aLateFounderAppliesProvisionalEntriesAsTheGoMembersDid(String release, String outcome) throws Exception {
+        var cluster = cluster();
+        startTwo(cluster, Program.etcd(release));
+        var go = Session.anonymous(cluster, cluster.member(0));
+        go.protect();
+        assertThat(Session.outcome(() -> go.login("root").grant("app", "/z", "/a")))
+                .isEqualTo(outcome);
+        go.login("app").put("/app/early");
+
+        var late = cluster.member(2).start(CETERA, "--initial-cluster-release=" + release);
+        awaitVersion(cluster, late, release);
+        assertThat(Session.outcome(() -> go.login("root").grant("app", "/y", "/b")))
+                .isEqualTo(outcome);
+        go.login("app").put("/app/late");
+        go.at(late).login("app").put("/app/ours");
+
+        for (var member : cluster.members()) {
+            assertThat(go.at(member).login("root").keys())
+                    .as(member.name())
+                    .containsExactly("/app/early", "/app/late", "/app/ours");
+        }
+    }
+
+    @Test
+    void aTakeoverAtTheProvisionalVersionKeepsTheRelease() throws Exception {
+        var cluster = cluster();
+        var go = Program.etcd("3.7");
+        startTwo(cluster, go);
+        var ours = cluster.member(1);
+        Session.anonymous(cluster, ours).put("colour");
+        ours.terminate();
+        ours.start(CETERA);
+        assertThat(ours.get("/version").body()).contains("\"etcdserver\":\"3.7.");
+
+        cluster.member(0).terminate();
+        cluster.member(0).start(go);
+        awaitVersion(cluster, cluster.member(2).start(go), "3.7");
+        assertThat(Session.anonymous(cluster, cluster.member(2)).keys()).containsExactly("colour");
+    }
+
+    @ParameterizedTest(name = "backup of {0} for {1}, Cetera leads: {2}")
+    @CsvSource({"3.5, 3.6, false", "3.5, 3.7, true", "3.4, 3.7, false"})
+    void anOlderBackupIsRestoredBesideNewerGoMembers(String old, String release, boolean leads) throws Exception {
+        Path backup = evidence.directory().resolve("backup.db");
+        try (var source = Member.in(evidence.directory(), "source").start(Program.etcd(old))) {
+            Tools.etcdctl(source, "put", "colour", "green");
+            Await.await(
+                    "the source has a version",
+                    Cluster.PATIENCE,
+                    () -> source.get("/version").body().contains(old + ".0\""));
+            Tools.etcdctl(source, "snapshot", "save", backup.toString());
+        }
+        var cluster = cluster();
+        for (var member : cluster.members()) {
+            Tools.restore(backup, cluster, member);
+        }
+        String[] slow = {"--election-timeout=50000", "--initial-election-tick-advance=false"};
+        var go = leads ? Program.etcd(release).withFlags(slow) : Program.etcd(release);
+        cluster.member(0).launch(go);
+        cluster.member(1).launch(go);
+        if (!leads) {
+            cluster.member(0).awaitHealthy(Cluster.PATIENCE);
+        }
+        var ours = cluster.member(2).start(CETERA);
+
+        assertThat(cluster.leader() == ours).isEqualTo(leads);
+        for (var member : cluster.members()) {
+            awaitVersion(cluster, member, old);
+            assertThat(Session.anonymous(cluster, member).keys())
+                    .as(member.name())
+                    .containsExactly("colour");
+        }
+    }
+
+    @Test
+    void go37MembersOfA33ClusterSurviveAndAgree() throws Exception {
+        var cluster = cluster();
+        cluster.start(List.of(Program.etcd("3.7"), Program.etcd("3.7"), CETERA));
+        var ours = cluster.member(2);
+        awaitVersion(cluster, ours, "3.3");
+        try (var http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            var v2Put = HttpRequest.newBuilder(URI.create(ours.endpoint() + "/v2/keys/key?value=1"))
+                    .PUT(HttpRequest.BodyPublishers.noBody());
+            assertThat(http.send(v2Put.build(), HttpResponse.BodyHandlers.ofString())
+                            .body())
+                    .contains("not capable");
+        }
+
+        var go = Session.anonymous(cluster, cluster.member(0));
+        go.protect();
+        var app = go.login("app");
+        var forbidden =
+                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(Session.bytes("/other")));
+        var nested =
+                RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(forbidden));
+        assertThatThrownBy(() -> app.putWith("/app/denied", forbidden)).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> app.putWith("/app/denied", nested)).hasMessageContaining("permission denied");
+        app.put("/app/permitted");
+
+        for (var member : cluster.members()) {
+            assertThat(go.at(member).login("root").keys()).as(member.name()).containsExactly("/app/permitted");
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package dev.cetera.node.task;
+
+import dev.cetera.api.Refusal;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Membership;
+import dev.cetera.logs.Log;
+import dev.cetera.loop.TimeSource;
+import dev.cetera.node.Callback;
+import dev.cetera.node.Progress;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.PeerException;
+import dev.cetera.node.spi.RaftTransport;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Compares this member's revision and auth revision with those of the other voters, and reports when it differs from a
+/// majority in several consecutive rounds.
+///
+/// Peers are rarely at the same index, and etcd does not report index and revisions atomically. A round therefore
+/// brackets the peers' samples with two of its own, each taken after a linearizable read. Revisions never fall, so:
+///
+/// - No peer's revision may exceed the later sample, which covers every entry that any member had applied.
+/// - A peer that has reached the index of the earlier sample must from then on have at least its revisions.
+///
+/// Both bounds are exact, and they coincide when no entry changes a revision during the round.
+///
+/// Thread-safe: an atomic admits one round at a time, and the other mutable fields belong to that round.
+public final class DivergenceCheck {
+    static final long INTERVAL_NANOS = 5_000_000_000L;
+
+    /// The pause after a round that has found a difference from the majority.
+    static final long REPEAT_NANOS = 500_000_000L;
+
+    static final int ROUNDS = 3;
+
+    /// etcd logs every rejected TLS connection, so a peer that cannot be queried is retried less and less often.
+    private static final long MAX_BACKOFF_NANOS = 600_000_000_000L;
+
+    private static final Log LOG = Log.of("etcdserver");
+
+    /// How a peer's sample violates the bounds.
+    private enum Difference {
+        HIGHER_REVISION,
+        LOWER_REVISION,
+        HIGHER_AUTH_REVISION,
+        LOWER_AUTH_REVISION;
+
+        boolean holds(Progress peer, Progress before, Progress after) {
+            boolean caughtUp = peer.index() >= before.index();
+            return switch (this) {
+                case HIGHER_REVISION -> peer.revision() > after.revision();
+                case HIGHER_AUTH_REVISION -> peer.authRevision() > after.authRevision();
+                case LOWER_REVISION -> caughtUp && peer.revision() != 0 && peer.revision() < before.revision();
+                case LOWER_AUTH_REVISION ->
+                    caughtUp && peer.authRevision() != 0 && peer.authRevision() < before.authRevision();
+            };
+        }
+    }
+
+    private record Sample(long member, Progress progress) {}
+
+    private record Backoff(long nanos, long untilNanos) {}
+
+    private final long memberId;
+    private final Supplier<Membership> members;
+    private final Supplier<Progress> own;
+    private final Consumer<Callback<Long>> linearize;
+    private final RaftTransport transport;
+    private final PeerClient client;
+    private final TimeSource time;
+    private final CompletableFuture<String> diverged = new CompletableFuture<>();
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    /// Guarded by itself.
+    private final Map<Long, Backoff> backoffs = new HashMap<>();
+
+    private long nextNanos;
+    private int failedRounds;
+    private boolean warned;
+
+    /// What all other voters had in the last round; null if they were not all equal to this member.
+    private @Nullable Progress agreed;
+
+    public DivergenceCheck(
+            long memberId,
+            Supplier<Membership> members,
+            Supplier<Progress> own,
+            Consumer<Callback<Long>> linearize,
+            RaftTransport transport,
+            PeerClient client,
+            TimeSource time) {
+        this.memberId = memberId;
+        this.members = members;
+        this.own = own;
+        this.linearize = linearize;
+        this.transport = transport;
+        this.client = client;
+        this.time = time;
+        this.nextNanos = time.nanos();
+    }
+
+    /// Completes with both sides' values when this member is found to differ from the majority.
+    public CompletableFuture<String> diverged() {
+        return diverged;
+    }
+
+    /// Begins a round if one is due. An idle cluster that has agreed is not compared again.
+    public void check() {
+        if (diverged.isDone() || !running.compareAndSet(false, true)) {
+            return;
+        }
+        var voters = members.get().members().stream()
+                .filter(member -> !member.learner())
+                .toList();
+        var others = voters.stream().filter(member -> member.id() != memberId).toList();
+        var peers = others.stream().filter(this::isAvailable).toList();
+        if (time.nanos() - nextNanos < 0 || peers.isEmpty() || own.get().equals(agreed)) {
+            running.set(false);
+            return;
+        }
+        var _ = linearized()
+                .thenCompose(before -> sample(peers, before)
+                        .thenCompose(samples -> linearized()
+                                .thenAccept(after -> conclude(samples, before, after, voters.size(), others.size()))))
+                .whenComplete((_, _) -> {
+                    nextNanos = time.nanos() + (failedRounds > 0 ? REPEAT_NANOS : INTERVAL_NANOS);
+                    running.set(false);
+                });
+    }
+
+    private boolean isAvailable(Member peer) {
+        synchronized (backoffs) {
+            var backoff = backoffs.get(peer.id());
+            return transport.activeSince(peer.id()).isPresent()
+                    && (backoff == null || time.nanos() - backoff.untilNanos() >= 0);
+        }
+    }
+
+    private CompletableFuture<Progress> linearized() {
+        var result = new CompletableFuture<Progress>();
+        linearize.accept(new Callback<>() {
+            @Override
+            public void done(Long index) {
+                result.complete(own.get());
+            }
+
+            @Override
+            public void refused(Refusal why) {
+                result.completeExceptionally(new PeerException(why.text(), why));
+            }
+        });
+        return result;
+    }
+
+    private CompletableFuture<List<Sample>> sample(List<Member> peers, Progress before) {
+        var pending = peers.stream().map(peer -> sample(peer, before)).toList();
+        return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
+                .thenApply(_ ->
+                        pending.stream().flatMap(each -> each.join().stream()).toList());
+    }
+
+    /// The revisions of one response may be older than its index, so a lower one counts only in a second response.
+    private CompletableFuture<List<Sample>> sample(Member peer, Progress before) {
+        return client.progress(peer)
+                .thenCompose(first -> Difference.LOWER_REVISION.holds(first, before, before)
+                                || Difference.LOWER_AUTH_REVISION.holds(first, before, before)
+                        ? client.progress(peer)
+                        : CompletableFuture.completedFuture(first))
+                .handle((progress, failure) -> {
+                    recordOutcome(peer.id(), failure);
+                    return progress == null ? List.of() : List.of(new Sample(peer.id(), progress));
+                });
+    }
+
+    private void recordOutcome(long peer, @Nullable Throwable failure) {
+        synchronized (backoffs) {
+            var last = backoffs.remove(peer);
+            if (failure == null) {
+                return;
+            }
+            long nanos = last == null ? INTERVAL_NANOS : Math.min(2 * last.nanos(), MAX_BACKOFF_NANOS);
+            backoffs.put(peer, new Backoff(nanos, time.nanos() + nanos));
+            if (nanos == 2 * INTERVAL_NANOS) {
+                LOG.warning("cannot compare revisions with member " + MemberId.text(peer) + ": "
+                        + PeerException.of(failure).getMessage());
+            }
+        }
+    }
+
+    private void conclude(List<Sample> samples, Progress before, Progress after, int voters, int others) {
+        List<Sample> differing = List.of();
+        for (var difference : Difference.values()) {
+            var found = samples.stream()
+                    .filter(sample -> difference.holds(sample.progress(), before, after))
+                    .toList();
+            differing = found.size() > differing.size() ? found : differing;
+        }
+        boolean allCompared = samples.size() == others
+                && samples.stream().allMatch(sample -> sample.progress().index() == after.index());
+        agreed = differing.isEmpty() && allCompared && before.equals(after) ? after : null;
+        failedRounds = differing.size() > voters / 2 ? failedRounds + 1 : 0;
+        if (failedRounds >= ROUNDS) {
+            var values = describe(after, differing);
+            LOG.error("this member has diverged from the majority and stops serving clients: " + values
+                    + "; remove it from the cluster and add it again with an empty data directory");
+            diverged.complete(values);
+        } else if (!differing.isEmpty() && !warned) {
+            LOG.warning("members differ in their revisions: " + describe(after, differing));
+        }
+        warned = agreed == null && (warned || !differing.isEmpty());
+    }
+
+    private static String describe(Progress own, List<Sample> peers) {
+        return "this member has " + describe(own)
+                + peers.stream()
+                        .map(peer -> "; member " + MemberId.text(peer.member()) + " has " + describe(peer.progress()))
+                        .collect(Collectors.joining());
+    }
+
+    private static String describe(Progress progress) {
+        return "revision " + progress.revision()
+                + (progress.authRevision() == 0 ? "" : " and auth revision " + progress.authRevision())
+                + " at index " + progress.index();
+    }
+}

@@ -1,0 +1,163 @@
+package dev.cetera.peer.client;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.node.Progress;
+import dev.cetera.node.spi.PeerException;
+import dev.cetera.tls.ClientTls;
+import io.netty.handler.codec.http.HttpMethod;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Fetches a member's [Progress]. Cetera serves it on the peer port. etcd has the values only in the metrics of its
+/// client port, and early patch releases of 3.3 have the revision only in the gateway's Status. Neither needs a user.
+///
+/// Thread-safe.
+final class ProgressClient implements AutoCloseable {
+    private static final int MAX_RESPONSE = 8 << 20;
+
+    /// Metrics are doubles, which are exact up to here.
+    private static final double MAX_EXACT = 0x1p53;
+
+    private final PeerHttpClient peerPort;
+    private final Function<ClientTls, PeerHttpClient> newClient;
+    private final long timeoutNanos;
+
+    // Guarded by this.
+    private Callable<ClientTls> clientTls = ClientTls::withoutFiles;
+    private @Nullable PeerHttpClient clientPort;
+    private boolean closed;
+
+    ProgressClient(PeerHttpClient peerPort, Function<ClientTls, PeerHttpClient> newClient, long timeoutNanos) {
+        this.peerPort = peerPort;
+        this.newClient = newClient;
+        this.timeoutNanos = timeoutNanos;
+    }
+
+    synchronized void dialClientUrlsWith(Callable<ClientTls> tls) {
+        clientTls = tls;
+    }
+
+    CompletableFuture<Progress> fetch(Member member) {
+        return HttpPeerClient.from(
+                        member.peerUrls(),
+                        0,
+                        url -> peerPort.ask(call(HttpMethod.GET, url, "/members/progress", "")),
+                        new PeerException("it has no peer URL"))
+                .thenCompose(response -> response.status() == 404
+                        ? HttpPeerClient.from(
+                                member.clientUrls(),
+                                0,
+                                url -> scrape(member, url),
+                                new PeerException("it has no client URL"))
+                        : CompletableFuture.completedFuture(ofCetera(member, json(response))));
+    }
+
+    private static Progress ofCetera(Member member, JsonObject body) {
+        requireId(member, List.of(body.get("id").getAsString()));
+        return new Progress(
+                body.get("index").getAsLong(),
+                body.get("revision").getAsLong(),
+                body.get("authRevision").getAsLong());
+    }
+
+    private CompletableFuture<Progress> scrape(Member member, String url) {
+        PeerHttpClient http;
+        try {
+            http = clientPort();
+        } catch (Exception failed) {
+            return CompletableFuture.failedFuture(new PeerException(String.valueOf(failed.getMessage())));
+        }
+        return http.ask(call(HttpMethod.GET, url, "/metrics", "")).thenCompose(response -> {
+            var progress = ofMetrics(member, body(response));
+            if (progress.revision() != 0) {
+                return CompletableFuture.completedFuture(progress);
+            }
+            return http.ask(call(HttpMethod.POST, url, "/v3beta/maintenance/status", "{}"))
+                    .thenApply(
+                            status -> withStatus(member, progress, json(status).getAsJsonObject("header")));
+        });
+    }
+
+    /// A value that the metrics lack is 0.
+    static Progress ofMetrics(Member member, String metrics) {
+        var lines = metrics.lines().filter(line -> line.startsWith("etcd_")).toList();
+        var prefix = "etcd_server_id{server_id=\"";
+        requireId(
+                member,
+                lines.stream()
+                        .filter(line -> line.startsWith(prefix))
+                        .map(line -> line.substring(prefix.length(), line.lastIndexOf('"')))
+                        .toList());
+        return new Progress(
+                gauge(lines, "etcd_server_proposals_applied_total "),
+                gauge(lines, "etcd_debugging_mvcc_current_revision "),
+                gauge(lines, "etcd_debugging_auth_revision "));
+    }
+
+    private static long gauge(List<String> lines, String prefix) {
+        for (var line : lines) {
+            if (line.startsWith(prefix)) {
+                double value = Double.parseDouble(line.substring(prefix.length()));
+                return value < MAX_EXACT ? (long) value : 0;
+            }
+        }
+        return 0;
+    }
+
+    private static Progress withStatus(Member member, Progress progress, JsonObject header) {
+        requireId(
+                member,
+                List.of(MemberId.text(
+                        Long.parseUnsignedLong(header.get("member_id").getAsString()))));
+        return new Progress(progress.index(), header.get("revision").getAsLong(), progress.authRevision());
+    }
+
+    /// Members often advertise a URL, such as localhost, that leads to another member.
+    private static void requireId(Member member, List<String> ids) {
+        if (!ids.equals(List.of(MemberId.text(member.id())))) {
+            throw HttpPeerClient.failure("another server responds at its URL");
+        }
+    }
+
+    private static JsonObject json(PeerHttpClient.Response response) {
+        return JsonParser.parseString(body(response)).getAsJsonObject();
+    }
+
+    private static String body(PeerHttpClient.Response response) {
+        if (response.status() != 200) {
+            throw HttpPeerClient.failure("status " + response.status() + ": " + HttpPeerClient.shown(response));
+        }
+        return response.text();
+    }
+
+    private PeerHttpClient.Call call(HttpMethod method, String url, String path, String json) {
+        var type = json.isEmpty() ? "" : "application/json";
+        return new PeerHttpClient.Call(
+                method, url, path, type, ByteString.copyFromUtf8(json), 0, MAX_RESPONSE, timeoutNanos);
+    }
+
+    private synchronized PeerHttpClient clientPort() throws Exception {
+        if (closed) {
+            throw new PeerException("the member is stopping");
+        }
+        if (clientPort == null) {
+            clientPort = newClient.apply(clientTls.call());
+        }
+        return clientPort;
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (clientPort != null) {
+            clientPort.close();
+        }
+    }
+}
