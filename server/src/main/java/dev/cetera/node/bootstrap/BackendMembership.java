@@ -2,6 +2,7 @@ package dev.cetera.node.bootstrap;
 
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.MemberId;
+import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
 import dev.cetera.logs.Log;
 import dev.cetera.node.StartException;
@@ -30,6 +31,7 @@ final class BackendMembership {
     private final ConfState snapshot;
     private final Set<Long> addedVoters = new HashSet<>();
     private final Set<Long> addedLearners = new HashSet<>();
+    private final Set<Long> promoted = new HashSet<>();
     private final Set<Long> removed = new HashSet<>();
 
     private final Path file;
@@ -56,7 +58,8 @@ final class BackendMembership {
         return check.resolve(stored);
     }
 
-    /// The log also holds changes that were refused, so these sets only bound what the configuration can be.
+    /// The log also holds changes that were refused, so these sets only bound what the configuration can be. The
+    /// promotion of a learner is never refused.
     private void note(Entry entry) throws IOException {
         ConfChange change;
         try {
@@ -65,11 +68,20 @@ final class BackendMembership {
             throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), damaged);
         }
         switch (change.type()) {
-            case ADD_NODE -> addedVoters.add(change.nodeId());
+            case ADD_NODE -> {
+                addedVoters.add(change.nodeId());
+                if (isLearnerSoFar(change.nodeId()) && Members.isPromotion(change)) {
+                    promoted.add(change.nodeId());
+                }
+            }
             case ADD_LEARNER -> addedLearners.add(change.nodeId());
             case REMOVE_NODE -> removed.add(change.nodeId());
             case UPDATE_NODE -> {}
         }
+    }
+
+    private boolean isLearnerSoFar(long id) {
+        return snapshot.learners().contains(id) || addedLearners.contains(id);
     }
 
     private Membership resolve(Membership stored) throws StartException {
@@ -93,13 +105,13 @@ final class BackendMembership {
             throw disagree(id, "is both a member and a removed member in the backend");
         }
         boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
-        if (member.learner() && mayVote) {
+        if (member.learner()
+                && (snapshot.voters().contains(id) || promoted.contains(id) || (mayVote && !isLearnerSoFar(id)))) {
             LOG.warning("member " + MemberId.text(id)
                     + " is a voter, but the backend marks it as a learner; repairing the backend");
             return member.asVoter();
         }
-        boolean mayLearn = snapshot.learners().contains(id) || addedLearners.contains(id);
-        if (!mayVote && !mayLearn) {
+        if (!mayVote && !isLearnerSoFar(id)) {
             throw disagree(id, "is in the backend but not in the raft configuration");
         }
         if (!member.learner() && !mayVote) {

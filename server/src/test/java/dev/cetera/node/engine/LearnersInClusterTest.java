@@ -192,4 +192,20 @@ class LearnersInClusterTest {
             assertThat(learner.get("key")).isEqualTo("value");
         }
     }
+
+    @Test
+    void aRefusedAdditionOfALearnersIdIsNoPromotionAtARestart() throws Exception {
+        try (var cluster = InMemoryCluster.startedAt("3.6", List.of("a"))) {
+            var one = cluster.leader();
+            var learner = register(cluster, "b").values.getFirst().getMember();
+            var voter = Member.of(learner.getID(), learner.getPeerURLsList(), "");
+            one.engine().proposer().reconfigure(id -> Members.add(id, voter), new Kept<>());
+            cluster.pass(200);
+            one.stop();
+            one.start();
+            cluster.untilLed();
+
+            assertThat(one.engine().confState().learners()).containsExactly(learner.getID());
+        }
+    }
 }
