@@ -162,6 +162,7 @@ public final class Cetera implements AutoCloseable {
         link = messages;
         var questions = new HttpPeerClient(eventLoops, dialing, config.raft().electionMillis(), this::clusterId);
         calls = questions;
+        questions.dialClientUrlsWith(listeners::dialingClientUrls);
         var peer = bindPeers(listeners, limits.maxMessageBytes(), messages);
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
@@ -191,6 +192,8 @@ public final class Cetera implements AutoCloseable {
         local.serve(forClients);
         peer.serve(all, PeerEndpoints.router(node));
         messages.start(running.inbound());
+        // Open watches would go on reporting the member's own revisions.
+        var _ = running.diverged().thenRun(client::disconnect);
         var _ = running.ready()
                 .thenRun(() -> serve(node, client, forClients, logLevel))
                 .whenComplete((_, failed) -> {

@@ -176,6 +176,11 @@ final class DiskMember implements NodeFactory.Running {
     }
 
     @Override
+    public CompletableFuture<?> diverged() {
+        return member.diverged();
+    }
+
+    @Override
     public void handOver() throws InterruptedException {
         member.handOver();
     }

@@ -34,6 +34,11 @@ interface NodeFactory {
         /// Done when the member can serve clients; fails when it never will.
         CompletableFuture<Void> ready();
 
+        /// Completes if the member is found to differ from the majority of its cluster.
+        default CompletableFuture<?> diverged() {
+            return new CompletableFuture<>();
+        }
+
         /// Hands leadership on before [#close], while the others can still be reached, and again where it may have
         /// come back. Blocks for a bounded time.
         void handOver() throws InterruptedException;

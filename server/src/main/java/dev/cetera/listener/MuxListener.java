@@ -346,6 +346,13 @@ public final class MuxListener implements AutoCloseable {
                 .toList();
     }
 
+    /// Aborts the current connections, and with them their streams, without waiting. Clients may connect again.
+    public void disconnect() {
+        for (var connections : List.of(grpc, plain)) {
+            connections.forEach(connection -> connection.eventLoop().execute(() -> Connections.abort(connection)));
+        }
+    }
+
     /// Takes no more connections and calls, waits for those under way that end by themselves, and cuts off the
     /// rest: streams have no end to wait for.
     ///

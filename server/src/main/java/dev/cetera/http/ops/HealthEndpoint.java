@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// Serves `/health`. The member is healthy if no alarm is active, there is a leader, and a linearizable read succeeds
+/// Serves `/health`. The member is healthy if it has not diverged, no alarm is active, there is a leader, and a
+/// linearizable read succeeds
 /// within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later, alarms named in `exclude`
 /// are ignored, and `serializable=true` checks alarms only, because killing members that lack a quorum keeps the quorum
 /// from recovering. Thread-safe.
@@ -42,7 +43,10 @@ final class HealthEndpoint implements HttpRouter.Handler {
         var alarms = node.alarms().stream()
                 .filter(alarm -> !excluded.contains(alarm.getAlarm().name()))
                 .toList();
-        if (!alarms.isEmpty()) {
+        if (node.divergence() != null) {
+            LOG.warning("/health error; " + node.divergence() + " (status code 503)");
+            reply.accept(unhealthy("DIVERGED"));
+        } else if (!alarms.isEmpty()) {
             var alarm = alarms.getFirst();
             LOG.warning("/health error due to an alarm memberID:" + Long.toUnsignedString(alarm.getMemberID())
                     + " alarm:" + alarm.getAlarm() + " ");

@@ -118,7 +118,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
 
     private @Nullable String wrong(Check check, @Nullable Refusal unread) {
         return switch (check) {
-            case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : null;
+            case DATA_CORRUPTION -> isCorrupt() ? "alarm activated: CORRUPT" : node.divergence();
             case SERIALIZABLE_READ -> null;
             case LINEARIZABLE_READ -> unread == null ? null : unread.text();
             case NON_LEARNER -> node.isLearner() ? "not supported for learner" : null;

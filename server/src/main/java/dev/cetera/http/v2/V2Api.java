@@ -103,6 +103,9 @@ public final class V2Api {
 
     /// The future never fails.
     CompletableFuture<Reply> serve(Route route, V2Call call) {
+        if (node.divergence() != null) {
+            return CompletableFuture.completedFuture(Reply.message(503, Refusal.DIVERGED.text()));
+        }
         inFlight.incrementAndGet();
         return attempt(() -> route.handler.apply(call)).whenComplete((_, _) -> inFlight.decrementAndGet());
     }

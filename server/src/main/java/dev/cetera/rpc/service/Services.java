@@ -9,6 +9,7 @@ import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.ServiceBuilder;
 import dev.cetera.rpc.interceptor.AuthInterceptor;
 import dev.cetera.rpc.interceptor.CertificateAuth;
+import dev.cetera.rpc.interceptor.DivergenceInterceptor;
 import dev.cetera.rpc.interceptor.LearnerInterceptor;
 import dev.cetera.rpc.interceptor.MetricsInterceptor;
 import dev.cetera.rpc.interceptor.RequestParsingGuard;
@@ -118,7 +119,8 @@ public final class Services extends HandlerRegistry {
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
         ServiceDescriptor descriptor = service.getServiceDescriptor();
         metrics.grpc.register(descriptor);
-        var guarded = ServerInterceptors.intercept(service, new LearnerInterceptor(node));
+        var guarded =
+                ServerInterceptors.intercept(service, new LearnerInterceptor(node), new DivergenceInterceptor(node));
         return MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight);
     }
 
