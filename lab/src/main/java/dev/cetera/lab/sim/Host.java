@@ -1,9 +1,13 @@
 package dev.cetera.lab.sim;
 
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.config.Clustering;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
+import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.request.LocalNode;
@@ -381,9 +385,22 @@ final class Host implements SimChannel.Target {
             every(checkNanos, _ -> check.round());
             every(checkNanos, _ -> check.compactionRound());
         }
+        if (life % 2 == 0) {
+            proposeDisputedEntry(opened);
+        }
         wake();
         environment.turned(this);
         return true;
+    }
+
+    /// Proposes, as an etcd member might, a permission without keys for a role that does not exist. It changes nothing,
+    /// but releases reject it for different reasons, so members wait for the release of the one that has just
+    /// restarted.
+    private static void proposeDisputedEntry(Engine through) {
+        var grant =
+                AuthRoleGrantPermissionRequest.newBuilder().setName("missing").setPerm(Permission.getDefaultInstance());
+        through.proposer()
+                .propose(InternalRaftRequest.newBuilder().setAuthRoleGrantPermission(grant), Callback.ignoring());
     }
 
     /// As if its disk had been lost, and with it all that it has promised; nothing of that remains.
