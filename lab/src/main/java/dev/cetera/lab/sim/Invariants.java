@@ -315,9 +315,7 @@ final class Invariants implements LogView.Listener {
             checkVoters(host);
         }
         lookAtCommitted(host, now);
-        ReferenceLog.check(
-                host.engine().divergence() == null,
-                () -> host + " takes itself for diverged: " + host.engine().divergence());
+        ReferenceLog.check(!host.engine().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
                 Collections.disjoint(host.engine().confState().voters(), referenceLog.learners()),
                 () -> host + " counts the vote of a learner: " + host.engine().confState());

@@ -306,6 +306,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     /// Returns the number of entries before the first one that was deferred.
     private int apply(List<Entry> entries) throws IOException {
+        if (entries.getFirst().index() != appliedIndex + 1) {
+            throw new IllegalStateException(
+                    "entry " + entries.getFirst().index() + " cannot follow the applied index " + appliedIndex);
+        }
         int count = 0;
         for (var entry : entries) {
             var alarmsBefore = machine.alarms().list();

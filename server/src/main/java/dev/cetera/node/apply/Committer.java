@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Writes to the backend file asynchronously from the applier: batched changes, incremental compactions, and the
@@ -49,7 +50,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         /// Takes an image of the file for another member.
         ///
         /// @param message complete; the file will contain at least what its snapshot covers
-        record Image(Message.InstallSnapshot message) implements Task {}
+        record Image(Message.InstallSnapshot message, BooleanSupplier sameMembers) implements Task {}
 
         /// A received database is needed or not.
         record Settled(long index, ReceivedDatabases.Disposition fate) implements Task {}
@@ -172,7 +173,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 }
                 case Task.Continue() -> compactPiece();
                 case Task.Save(var snapshot) -> save(snapshot);
-                case Task.Image(var message) -> image(message);
+                case Task.Image(var message, var sameMembers) -> image(message, sameMembers);
                 case Task.Settled(long index, var disposition) -> received.settled(index, disposition);
                 case Task.Purge() -> purge();
             }
@@ -348,7 +349,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// Members of etcd 3.2 and 3.3 that are sent a file in the middle of a compaction hang until they are started
     /// again. So raft is to ask once more later; but not for ever, since compactions may follow each other without
     /// a gap, or wait for room.
-    private void image(Message.InstallSnapshot message) throws IOException {
+    private void image(Message.InstallSnapshot message, BooleanSupplier sameMembers) throws IOException {
         if (!commit()) {
             effects.notImaged(message);
             return;
@@ -360,8 +361,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
             return;
         }
         var exact = new StoredCluster(file).raftSnapshot();
-        if (exact != null && exact.meta().term() > message.term()) {
-            file.close(); // the sender was deposed since
+        // Either the sender was deposed since, or etcd 3.7 would skip a membership change that the message lacks.
+        if (exact != null ? exact.meta().term() > message.term() : !sameMembers.getAsBoolean()) {
+            file.close();
             effects.notImaged(message);
             return;
         }

@@ -160,7 +160,9 @@ final class ApplyEffects implements Applier.Effects {
 
     @Override
     public void depart(InstallSnapshot message) {
-        loops.bolt(new Committer.Task.Image(message));
+        var conf = machine.members().now().confState();
+        loops.bolt(new Committer.Task.Image(
+                message, () -> conf.equals(machine.members().now().confState())));
     }
 
     @Override

@@ -421,6 +421,11 @@ public final class Engine implements RaftReceiver {
         return divergenceCheck.diverged().copy();
     }
 
+    /// See [DivergenceCheck#sawDifference].
+    public boolean sawDifference() {
+        return divergenceCheck.sawDifference();
+    }
+
     /// See [dev.cetera.node.Node#divergence].
     public @Nullable String divergence() {
         var diverged = divergenceCheck.diverged();

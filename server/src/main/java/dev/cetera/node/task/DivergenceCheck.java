@@ -85,6 +85,7 @@ public final class DivergenceCheck {
     private long nextNanos;
     private int failedRounds;
     private boolean warned;
+    private volatile boolean sawDifference;
 
     /// What all other voters had in the last round; null if they were not all equal to this member.
     private @Nullable Progress agreed;
@@ -110,6 +111,11 @@ public final class DivergenceCheck {
     /// Completes with both sides' values when this member is found to differ from the majority.
     public CompletableFuture<String> diverged() {
         return diverged;
+    }
+
+    /// Whether any round has found a difference from any member.
+    public boolean sawDifference() {
+        return sawDifference;
     }
 
     /// Begins a round if one is due. An idle cluster that has agreed is not compared again.
@@ -206,6 +212,9 @@ public final class DivergenceCheck {
         boolean allCompared = samples.size() == others
                 && samples.stream().allMatch(sample -> sample.progress().index() == after.index());
         agreed = differing.isEmpty() && allCompared && before.equals(after) ? after : null;
+        if (!differing.isEmpty()) {
+            sawDifference = true;
+        }
         failedRounds = differing.size() > voters / 2 ? failedRounds + 1 : 0;
         if (failedRounds >= ROUNDS) {
             var values = describe(after, differing);

@@ -239,6 +239,30 @@ class ReleaseInClusterTest {
     }
 
     @Test
+    void upTo35ASnapshotIsNotSentWithABackendThatHasOtherMembers() throws Exception {
+        try (var cluster = started("3.5", "3.5", "3.5")) {
+            var leader = cluster.leader();
+            cluster.cutOff(cluster.follower());
+            for (int i = 0; i < 300; i++) {
+                leader.put("k", "v" + i);
+                cluster.settle();
+            }
+            var learners = new ArrayList<List<Long>>();
+            cluster.intercept = snapshot ->
+                    learners.add(snapshot.message().snapshot().meta().conf().learners());
+            leader.stuck.add(Engine.Stage.BOLT);
+            cluster.heal();
+            cluster.pass(500);
+            var learner = new Member(9, List.of("http://z:2380"), "", List.of(), true);
+            leader.engine().proposer().reconfigure(id -> Members.add(id, learner), new SteppedEngine.Kept<>());
+            cluster.settle();
+            leader.stuck.clear();
+            cluster.pass(3_000);
+            assertThat(learners).containsExactly(List.of(9L));
+        }
+    }
+
+    @Test
     void aStaleMemberRowIsRemovedUpTo35() throws Exception {
         try (var cluster = started("3.5")) {
             var one = cluster.leader();
