@@ -385,7 +385,7 @@ final class Host implements SimChannel.Target {
             every(checkNanos, _ -> check.round());
             every(checkNanos, _ -> check.compactionRound());
         }
-        if (life % 2 == 0) {
+        if (life > 1) {
             proposeDisputedEntry(opened);
         }
         wake();
