@@ -16,9 +16,8 @@ public sealed interface ApplyResult {
     /// It was applied before the last stop, or says nothing.
     record Nothing() implements ApplyResult {}
 
-    /// The entry was not applied, because its effect depends on a feature of releases that are not known yet. It must
-    /// be
-    /// passed again before any other entry.
+    /// The entry was not applied, because its effect depends on releases that are not known yet. It must be passed
+    /// again before any other entry.
     record Deferred(Feature feature) implements ApplyResult {}
 
     /// The first entry of a leader's term.

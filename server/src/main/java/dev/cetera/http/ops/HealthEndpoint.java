@@ -17,10 +17,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /// Serves `/health`. The member is healthy if it has not diverged, no alarm is active, there is a leader, and a
-/// linearizable read succeeds
-/// within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later, alarms named in `exclude`
-/// are ignored, and `serializable=true` checks alarms only, because killing members that lack a quorum keeps the quorum
-/// from recovering. Thread-safe.
+/// linearizable read succeeds within a second (from release 3.4, within the request timeout). As in etcd 3.5 and later,
+/// alarms named in `exclude` are ignored, and `serializable=true` needs no leader, because killing members that lack a
+/// quorum keeps the quorum from recovering. Thread-safe.
 final class HealthEndpoint implements HttpRouter.Handler {
     private static final Log LOG = Log.of("etcdserver/api/etcdhttp");
     private static final long DEADLINE_MILLIS = 1000;
