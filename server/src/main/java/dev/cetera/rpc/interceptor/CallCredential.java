@@ -20,6 +20,7 @@ public record CallCredential(
         @Nullable String token, @Nullable String name) {
     static final CallCredential NOTHING = new CallCredential(null, null);
 
+    private static final String BEARER = "Bearer ";
     private static final Log LOG = Log.of("auth");
 
     static CallCredential of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificates) {
@@ -39,10 +40,11 @@ public record CallCredential(
         return name == null ? NOTHING : new CallCredential(null, name);
     }
 
-    /// Returns the token in a call's metadata, or null.
+    /// Returns the token in a call's metadata without the prefix `Bearer`, or null.
     public static @Nullable String tokenOf(Metadata headers) {
         var token = first(headers, MetadataKeys.TOKEN);
-        return token == null ? first(headers, MetadataKeys.AUTHORIZATION) : token;
+        token = token == null ? first(headers, MetadataKeys.AUTHORIZATION) : token;
+        return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
     }
 
     private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {

@@ -98,7 +98,7 @@ class CallCredentialTest {
                         .token())
                 .isEqualTo("a.1");
         assertThat(CallCredential.of(call, with("authorization", "Bearer b.2"), CertificateAuth.NAME))
-                .isEqualTo(new CallCredential("Bearer b.2", null));
+                .isEqualTo(new CallCredential("b.2", null));
         assertThat(CallCredential.of(call, with("token", "first", "token", "second"), CertificateAuth.NAME)
                         .token())
                 .isEqualTo("first");
