@@ -12,6 +12,7 @@ import dev.cetera.golang.GoBase64;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.http.json.JsonCursor.Kind;
 import java.io.ByteArrayOutputStream;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
@@ -31,6 +32,9 @@ final class RequestReader {
     private static final Set<String> ONCE_STRINGS = Set.of(
             "etcdserverpb.AuthRoleRevokePermissionRequest.key",
             "etcdserverpb.AuthRoleRevokePermissionRequest.range_end");
+
+    /// Bounds the work for one number.
+    private static final int MAX_NUMBER_CHARS = 64;
 
     private final Dialect dialect;
 
@@ -209,11 +213,14 @@ final class RequestReader {
         in.skip();
     }
 
-    private static @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted)
+    private @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted)
             throws MalformedRequestException {
         var text = numeral(in, type);
         if (text == null) {
             return null;
+        }
+        if (dialect == Dialect.V3_6) {
+            text = plainInteger(text, type);
         }
         return switch (wanted) {
             case INT64 -> integer(text, type, Long.MIN_VALUE, Long.MAX_VALUE).longValue();
@@ -222,6 +229,20 @@ final class RequestReader {
                 integer(text, type, Integer.MIN_VALUE, Integer.MAX_VALUE).intValue();
             default -> integer(text, type, 0, 0xffff_ffffL).intValue();
         };
+    }
+
+    /// Writes a whole number such as `30.0` or `1e+15` in plain digits.
+    private static String plainInteger(String text, String type) throws MalformedRequestException {
+        if (text.length() > MAX_NUMBER_CHARS) {
+            return text;
+        }
+        try {
+            var number = new BigDecimal(text).stripTrailingZeros();
+            boolean fits = number.scale() <= 0 && number.scale() > -MAX_NUMBER_CHARS;
+            return fits ? number.toPlainString() : text;
+        } catch (NumberFormatException | ArithmeticException hugeExponent) {
+            throw unfit(text, type);
+        }
     }
 
     /// Digits, for certain; null for JSON's null. In quotes may stand whatever is JSON.

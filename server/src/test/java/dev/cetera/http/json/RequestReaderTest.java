@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -257,5 +258,31 @@ final class RequestReaderTest {
                         .setPrevKv(true)
                         .setIgnoreValue(true)
                         .build());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "30.0, 30",
+        "1e+15, 1000000000000000",
+        "-1.50E1, -15",
+        "0e99999, 0",
+        "1.5, ",
+        "1e99, ",
+        "1e999999999, ",
+        "1e9999999999, "
+    })
+    void from36AWholeNumberMayHaveAFractionOrAnExponent(String number, Long expected) throws Exception {
+        var json = ("{\"ID\":" + number + "}").getBytes(ISO_8859_1);
+        var empty = LeaseGrantRequest.getDefaultInstance();
+        var reader = new RequestReader(Dialect.V3_6);
+        if (expected == null) {
+            assertThat(catchThrowableOfType(MalformedRequestException.class, () -> reader.read(json, empty)))
+                    .hasMessageContaining(number);
+        } else {
+            assertThat(reader.read(json, empty).getID()).isEqualTo(expected);
+        }
+        assertThat(catchThrowableOfType(
+                        MalformedRequestException.class, () -> new RequestReader(Dialect.V3_5).read(json, empty)))
+                .isNotNull();
     }
 }
