@@ -105,8 +105,8 @@ public final class PeerMetrics {
                     "etcd_network_peer_sent_failures_total", "Messages to members that were lost.", "To", member);
             roundTrips = registry.histogram(
                     "etcd_network_peer_round_trip_time_seconds",
-                    "Times until members answered a probe.",
-                    Histogram.seconds(0.0001, 14),
+                    "Smoothed round-trip times of the probes of other members.",
+                    Histogram.seconds(0.0001, 16),
                     "To",
                     member);
             snapshots = new Snapshots(registry, "send", "To", member);

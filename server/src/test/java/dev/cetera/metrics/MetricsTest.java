@@ -133,7 +133,7 @@ final class MetricsTest {
                 .containsEntry("etcd_network_peer_sent_failures_total{To=\"a1\"}", 0.0)
                 .containsEntry("etcd_network_peer_received_failures_total{From=\"a1\"}", 0.0)
                 .containsEntry("etcd_network_peer_round_trip_time_seconds_count{To=\"a1\"}", 1.0);
-        assertThat(shown.buckets("etcd_network_peer_round_trip_time_seconds")).isEqualTo("0.0001x14");
+        assertThat(shown.buckets("etcd_network_peer_round_trip_time_seconds")).isEqualTo("0.0001x16");
     }
 
     @Test

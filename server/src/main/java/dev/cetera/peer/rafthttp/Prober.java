@@ -105,7 +105,6 @@ final class Prober {
         long ours = around.time().unixNanos();
         var now = Instant.ofEpochSecond(ours / 1_000_000_000, ours % 1_000_000_000);
         clockDifferenceNanos = Duration.between(theirs, now).toNanos() - roundTripNanos / 2;
-        around.meters().roundTrip(peer, tookNanos);
     }
 
     private void look() {
@@ -120,6 +119,10 @@ final class Prober {
                     .warning("the clock difference against peer " + shown + " is too high ["
                             + GoDuration.text(clockDifferenceNanos) + " > " + GoDuration.text(MAX_CLOCK_DIFFERENCE)
                             + "] (prober \"" + name + "\")");
+        }
+        if (healthy) {
+            // As in etcd, the histogram gets the average, so that its alert does not fire for single slow probes.
+            around.meters().roundTrip(peer, roundTripNanos);
         }
         looks = loop.schedule(this::look, healthy ? LOOK_WHEN_WELL : LOOK_WHEN_NOT, TimeUnit.NANOSECONDS);
     }
