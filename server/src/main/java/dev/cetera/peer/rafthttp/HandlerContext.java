@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
@@ -77,7 +78,13 @@ final class HandlerContext {
         var theirs = headers.get(RequestFactory.CLUSTER_ID, "");
         if (!theirs.equals(clusterId)) {
             around.log()
-                    .merged(LogLevel.ERROR, "request cluster ID mismatch (got " + theirs + " want " + clusterId + ")");
+                    .merged(
+                            LogLevel.ERROR,
+                            "request cluster ID mismatch (got " + theirs + " want " + clusterId + ")",
+                            LogEvent.of("request cluster ID mismatch")
+                                    .withId("local-member-id", around.inbound().memberId())
+                                    .with("local-member-cluster-id", clusterId)
+                                    .with("remote-peer-cluster-id", theirs));
             return new Check.Refused(PostResponse.OTHER_CLUSTER);
         }
         return new Check.Passed();

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A logger that writes a repeated line once, and then once a second with its repeat count. Guarded by itself.
 final class MergeLogger {
@@ -49,7 +50,12 @@ final class MergeLogger {
 
     /// Logs an error, or a warning at the releases where etcd does.
     void error(String text) {
-        log.log(Feature.PEER_FAILURES_ARE_WARNINGS.in(release.get()) ? LogLevel.WARNING : LogLevel.ERROR, text, null);
+        error(text, null);
+    }
+
+    /// As above, with the form for the structured log formats.
+    void error(String text, @Nullable LogEvent event) {
+        log.log(Feature.PEER_FAILURES_ARE_WARNINGS.in(release.get()) ? LogLevel.WARNING : LogLevel.ERROR, text, event);
     }
 
     void warning(String text) {
@@ -75,6 +81,11 @@ final class MergeLogger {
 
     /// @param level info or worse
     void merged(LogLevel level, String text) {
+        merged(level, text, null);
+    }
+
+    /// As above, with the form of the first line for the structured log formats.
+    void merged(LogLevel level, String text, @Nullable LogEvent event) {
         var line = new Line(level, text);
         synchronized (this) {
             var repeats = lines.get(line);
@@ -87,14 +98,14 @@ final class MergeLogger {
             }
             lines.put(line, new Repeats(time.nanos()));
         }
-        write(level, text);
+        write(level, text, event);
     }
 
-    private void write(LogLevel level, String text) {
-        switch (level) {
-            case ERROR -> error(text);
-            case INFO -> log.info(text);
-            default -> log.warning(text);
+    private void write(LogLevel level, String text, @Nullable LogEvent event) {
+        if (level == LogLevel.ERROR) {
+            error(text, event);
+        } else {
+            log.log(level == LogLevel.INFO ? level : LogLevel.WARNING, text, event);
         }
     }
 
@@ -121,6 +132,6 @@ final class MergeLogger {
                 repeats.count = 0;
             }
         }
-        summaries.forEach(summary -> write(summary.level(), summary.text()));
+        summaries.forEach(summary -> write(summary.level(), summary.text(), null));
     }
 }

@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.logs.LogEvent;
 import dev.cetera.peer.client.PeerHttpClient;
 import dev.cetera.peer.client.PeerUrl;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -39,10 +40,21 @@ final class PostResponse {
                                 + " (server version incompatible)");
             case OTHER_CLUSTER ->
                 around.log()
-                        .error("request sent was ignored (cluster ID mismatch: " + role + "[" + Long.toHexString(to)
-                                + "]="
-                                + clusterId + ", local="
-                                + Long.toHexString(around.inbound().clusterId()) + ")");
+                        .error(
+                                "request sent was ignored (cluster ID mismatch: " + role + "[" + Long.toHexString(to)
+                                        + "]="
+                                        + clusterId + ", local="
+                                        + Long.toHexString(around.inbound().clusterId()) + ")",
+                                LogEvent.of("request sent was ignored by remote peer due to cluster ID mismatch")
+                                        .withId("remote-peer-id", to)
+                                        .with("remote-peer-cluster-id", clusterId)
+                                        .withId(
+                                                "local-member-id",
+                                                around.inbound().memberId())
+                                        .withId(
+                                                "local-member-cluster-id",
+                                                around.inbound().clusterId())
+                                        .with("error", OTHER_CLUSTER));
             default -> {
                 return "unhandled error \"" + body.replace("\n", "\\n") + "\" when precondition failed";
             }

@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.peer.rafthttp.HandlerContext.Check;
 import io.netty.buffer.ByteBuf;
@@ -111,7 +112,10 @@ final class RequestDispatcher {
             around.log()
                     .merged(
                             LogLevel.ERROR,
-                            "streaming request ignored (ID mismatch got " + to + " want " + wanted + ")");
+                            "streaming request ignored (ID mismatch got " + to + " want " + wanted + ")",
+                            LogEvent.of("ignored streaming request; ID mismatch")
+                                    .with("local-member-id", wanted)
+                                    .with("remote-peer-id-header", to));
             return responder.refuse(412, "to field mismatch");
         }
         responder.streamHead();

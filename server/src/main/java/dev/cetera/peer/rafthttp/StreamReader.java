@@ -1,5 +1,6 @@
 package dev.cetera.peer.rafthttp;
 
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.peer.client.PeerUrl;
 import dev.cetera.peer.codec.FrameReader;
@@ -169,7 +170,13 @@ final class StreamReader {
                         .merged(
                                 LogLevel.INFO,
                                 "established a TCP streaming connection with peer " + shown() + " (" + kind.shown
-                                        + " reader)");
+                                        + " reader)",
+                                LogEvent.of("established TCP streaming connection with remote peer")
+                                        .with("stream-reader-type", kind.shown)
+                                        .withId(
+                                                "local-member-id",
+                                                around.inbound().memberId())
+                                        .withId("remote-peer-id", peer));
             }
         }
 

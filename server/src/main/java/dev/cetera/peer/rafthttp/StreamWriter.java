@@ -1,6 +1,7 @@
 package dev.cetera.peer.rafthttp;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cetera.logs.LogEvent;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.raft.Message;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +57,11 @@ final class StreamWriter {
         around.log()
                 .merged(
                         LogLevel.INFO,
-                        "established a TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)");
+                        "established a TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)",
+                        LogEvent.of("established TCP streaming connection with remote peer")
+                                .with("stream-writer-type", kind.shown)
+                                .withId("local-member-id", around.inbound().memberId())
+                                .with("remote-peer-id", shown()));
         stream.start(new OutgoingStream.Sink() {
             @Override
             public void written(long bytes) {
