@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.api.Refusal;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
@@ -170,7 +171,9 @@ final class UnaryCall<Q, A> {
     }
 
     /// The end of one attempt.
-    private void ended(Endpoint asked, Status status, boolean sent, @Nullable A answer) {
+    private void ended(Endpoint asked, Status status, boolean written, @Nullable A answer) {
+        boolean redirected = isForAnotherMember(status);
+        boolean sent = written && !redirected;
         // When its time is over it may be on its way, though nothing of it was written.
         everSent |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
         call = null;
@@ -199,7 +202,7 @@ final class UnaryCall<Q, A> {
             logins++;
             refusedToken = usedToken;
             attempt();
-        } else if (mayRepeat(status, sent) && attempts.get() < MAX_ATTEMPTS) {
+        } else if ((redirected || mayRepeat(status, sent)) && attempts.get() < MAX_ATTEMPTS) {
             inDoubt |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
             if (attempts.get() % transport.balancer().quorum() == 0) {
                 long nanos = TimeUnit.MICROSECONDS.toNanos(
@@ -211,6 +214,15 @@ final class UnaryCall<Q, A> {
         } else {
             fail(inDoubt ? failure.afterAnother() : failure);
         }
+    }
+
+    /// Whether a member has rejected the call before executing it, and another endpoint may serve it.
+    private boolean isForAnotherMember(Status status) {
+        var text = status.getDescription();
+        return (Refusal.NOT_SUPPORTED_FOR_LEARNER.text().equals(text)
+                        || Refusal.DIVERGED.text().equals(text))
+                && settings.endpoint() == null
+                && transport.balancer().endpoints().size() > 1;
     }
 
     private boolean mayRepeat(Status status, boolean sent) {
