@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Reads flag values from a YAML or JSON configuration file by etcd's rules.
@@ -240,10 +241,32 @@ final class ConfigFile {
                 }
                 throw unfit(value, where + "bool");
             }
-            case UINT -> number(value, where, spec.name().equals("snapshot-count") ? "uint64" : "uint");
+            case UINT -> {
+                if (List.of("heartbeat-interval", "election-timeout").contains(spec.name())) {
+                    refuseUnit(value, where + "uint", TimeUnit.MILLISECONDS);
+                }
+                yield number(value, where, spec.name().equals("snapshot-count") ? "uint64" : "uint");
+            }
             case INT64 -> number(value, where, "int64");
-            case DURATION -> number(value, where, "time.Duration") + "ns";
+            case DURATION -> {
+                refuseUnit(value, where + "time.Duration", TimeUnit.NANOSECONDS);
+                yield number(value, where, "time.Duration") + "ns";
+            }
         };
+    }
+
+    /// Adds the number to write to etcd's error. Accepting the unit would give a file that etcd refuses at a rollback.
+    private static void refuseUnit(Value value, String where, TimeUnit unit) throws BadFile {
+        if (!(value instanceof Value.Text(var text))) {
+            return;
+        }
+        try {
+            long number = unit.convert(FlagValues.durationNanos(text), TimeUnit.NANOSECONDS);
+            throw new BadFile(unfit(value, where).getMessage() + "; a file gives this time in "
+                    + unit.name().toLowerCase(Locale.ROOT) + ", without a unit: write " + number);
+        } catch (BadLiteral notADuration) {
+            throw unfit(value, where);
+        }
     }
 
     private static String list(Value value, String where) throws BadFile {

@@ -142,7 +142,11 @@ record FeatureGate(String name, boolean beta, @Nullable String oldFlag, Support 
         var settings = Settings.of(flags);
         for (var gate : ALL) {
             var value = settings.gates().get(gate.name);
-            if (value != null && gate.oldFlag != null && flags.isSet(gate.oldFlag) && !gate.name.equals(TOLERATED)) {
+            if (value != null
+                    && gate.oldFlag != null
+                    && flags.isSet(gate.oldFlag)
+                    && !value.equals(flags.bool(gate.oldFlag))
+                    && !gate.name.equals(TOLERATED)) {
                 var pair = "--" + FLAG + "=" + gate.name + "=" + value;
                 throw new ConflictException(
                         "cannot specify both flags: --" + gate.oldFlag + "=" + flags.bool(gate.oldFlag) + " and " + pair

@@ -206,7 +206,8 @@ final class FlagReader {
                 continue;
             }
             var value = environment.getOrDefault(variable, "");
-            if (value.isEmpty()) {
+            // Images often keep the version that they downloaded in ETCD_VERSION.
+            if (value.isEmpty() || spec.name().equals("version")) {
                 continue;
             }
             used.add(variable);

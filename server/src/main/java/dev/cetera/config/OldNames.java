@@ -1,6 +1,5 @@
 package dev.cetera.config;
 
-import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagSpec.Support;
 import java.util.List;
 import java.util.Set;
@@ -11,9 +10,6 @@ import java.util.Set;
 /// the present name, which is the only one that other code reads.
 final class OldNames {
     private static final String PREFIX = "experimental-";
-    /// Configuration files derived from an earlier `cetera.conf.yml` set both names of this flag.
-    private static final String TOLERATED = "watch-progress-notify-interval";
-
     private static final Set<String> RENAMED = Set.of(
             "backend-bbolt-freelist-type",
             "bootstrap-defrag-threshold-megabytes",
@@ -32,7 +28,7 @@ final class OldNames {
             "snapshot-catchup-entries",
             "warning-apply-duration",
             "warning-unary-request-duration",
-            TOLERATED);
+            "watch-progress-notify-interval");
 
     private OldNames() {}
 
@@ -60,25 +56,21 @@ final class OldNames {
         return flags.isSet(PREFIX + name) ? PREFIX + name : name;
     }
 
-    /// Copies the values of old names to the present names.
-    static void resolve(Flags flags, List<Note> notes) throws ConflictException {
+    /// Copies the values of old names to the present names. Settings that serve several releases give both, so an old
+    /// name with the default value does not override the present one.
+    static void resolve(Flags flags, List<Note> notes) {
         for (var old : flags.known()) {
             if (old.serving() != Support.RENAMED || !flags.isSet(old.name())) {
                 continue;
             }
             var name = present(old.name());
-            if (flags.isSet(name)) {
-                var conflict = "cannot set --" + old.name() + " and --" + name + " at the same time, please use --"
-                        + name + " only";
-                if (!name.equals(TOLERATED)) {
-                    throw new ConflictException(conflict, null);
-                }
-                if (!flags.isChanged(old.name())) {
-                    continue;
-                }
-                if (flags.isChanged(name)) {
-                    notes.add(new Note(Note.Weight.WARNING, "etcdmain", conflict));
-                }
+            if (flags.isSet(name) && !flags.isChanged(old.name())) {
+                continue;
+            }
+            if (flags.isChanged(name) && !flags.text(name).equals(flags.text(old.name()))) {
+                var conflict = "--" + old.name() + " and --" + name + " differ, using the former; please use --" + name
+                        + " only";
+                notes.add(new Note(Note.Weight.WARNING, "etcdmain", conflict));
             }
             flags.put(name, flags.text(old.name()));
         }

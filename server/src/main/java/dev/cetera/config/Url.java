@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 /// A listen or advertise URL, such as `http://127.0.0.1:2379`. URLs are ordered by their text. Immutable.
 ///
 /// @param scheme `http`, `https`, `unix` or `unixs`
-/// @param host   a host name or an IP literal without brackets; may be empty
-/// @param port   the port as it was written
+/// @param host   a host name or an IP literal without brackets, or the absolute path of a socket; may be empty
+/// @param port   the port as it was written; empty after a path
 public record Url(String scheme, String host, String port) implements Comparable<Url> {
     private static final Pattern FORM = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*)://([^/?#]*)(.*)");
     private static final Pattern OPAQUE = Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*:.*");
@@ -41,6 +41,11 @@ public record Url(String scheme, String host, String port) implements Comparable
         if (!List.of("http", "https", "unix", "unixs").contains(scheme)) {
             throw badScheme(text);
         }
+        if (scheme.startsWith("unix")
+                && form.group(2).isEmpty()
+                && form.group(3).matches("/[^?#]+")) {
+            return new Url(scheme, form.group(3), "");
+        }
         var address = HOST_PORT.matcher(form.group(2));
         if (!address.matches()) {
             throw new BadLiteral("URL address does not have the form \"host:port\": " + text);
@@ -56,8 +61,11 @@ public record Url(String scheme, String host, String port) implements Comparable
         return new BadLiteral("URL scheme must be http, https, unix, or unixs: " + text);
     }
 
-    /// Returns `host:port`, with an IPv6 literal in brackets.
+    /// Returns `host:port`, with an IPv6 literal in brackets, or the absolute path of a socket.
     public String address() {
+        if (host.startsWith("/")) {
+            return host;
+        }
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 

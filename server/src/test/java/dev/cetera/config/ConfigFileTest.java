@@ -200,7 +200,7 @@ final class ConfigFileTest {
                         + "configYAML.heartbeat-interval of type uint",
                 "snapshot-count: -5 | number -5 into Go struct field configYAML.snapshot-count of type uint64",
                 "quota-backend-bytes: 1e9 | string into Go struct field configYAML.quota-backend-bytes of type int64",
-                "grpc-keepalive-min-time: 5s | string into Go struct field configYAML.grpc-keepalive-min-time of type "
+                "grpc-keepalive-min-time: soon | string into Go struct field configYAML.grpc-keepalive-min-time of type "
                         + "time.Duration",
                 "initial-cluster-token: 24 | number into Go struct field configYAML.initial-cluster-token of "
                         + "type string",

@@ -80,7 +80,6 @@ final class LaterReleasesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--experimental-memory-mlock --memory-mlock | cannot set --experimental-memory-mlock and --memory-mlock at the same time",
                 "--experimental-enable-lease-checkpoint --feature-gates=LeaseCheckpoint=false | cannot specify both flags:",
                 "--feature-gates=LeaseCheckpointPersist=true | requires enabling feature gate LeaseCheckpoint",
                 "--feature-gates=Other=true | unrecognized feature gate: Other",
@@ -189,5 +188,28 @@ final class LaterReleasesTest {
         assertThat(defaults.preVote(config.clustering().preVote())).isEqualTo(preVote);
         assertThat(defaults.snapshotCount(config.raft().snapshotCount())).isEqualTo(count);
         assertThat(defaults.web(config.web()).origins()).hasToString(origins);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, 500, 500", "0, 700, 700", "500, 700, 500"})
+    void aSettingMayHaveBothNames(long old, long present, long used) {
+        var config = config("--experimental-compaction-batch-limit=" + old + " --compaction-batch-limit=" + present);
+        assertThat(config.settings().number("compaction-batch-limit")).isEqualTo(used);
+    }
+
+    @Test
+    void aGateMayBeSetInBothForms() {
+        var config = config("--experimental-enable-lease-checkpoint --feature-gates=LeaseCheckpoint=true");
+        assertThat(config.settings().gate("LeaseCheckpoint")).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "election-timeout: 5s, milliseconds, 5000",
+        "watch-progress-notify-interval: 1m, nanoseconds, 60000000000"
+    })
+    void theErrorForATimeWithAUnitNamesTheNumber(String line, String unit, long number) throws IOException {
+        assertThat(file(line, StandardCharsets.UTF_8).toString())
+                .contains("in " + unit + ", without a unit: write " + number);
     }
 }
