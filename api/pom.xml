@@ -10,7 +10,7 @@
   </parent>
   <artifactId>cetera-api</artifactId>
   <name>Cetera api</name>
-  <description>The gRPC contract and the exact error texts and codes; no logic.</description>
+  <description>What clients and members share: the gRPC contract, error texts and codes, and certificate verification.</description>
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
   </properties>

@@ -1,4 +1,5 @@
 /// etcd's gRPC contract: the generated messages and stubs, and the server's error messages.
+@SuppressWarnings("module") // the client is compiled later
 module dev.cetera.api {
     requires transitive com.google.protobuf;
     requires transitive io.grpc;
@@ -16,4 +17,6 @@ module dev.cetera.api {
     exports dev.cetera.api.mvccpb;
     exports dev.cetera.api.v3electionpb;
     exports dev.cetera.api.v3lockpb;
+    exports dev.cetera.x509 to
+            dev.cetera.client;
 }

@@ -101,7 +101,7 @@ class TlsTest {
         awaitCause(
                 () -> client.kv().within(limit).put("a", "1"),
                 untrusted + ": the server certificate is signed by an unknown authority",
-                misnamed + ": the server certificate was rejected: No subject alternative",
+                misnamed + ": the server certificate was rejected: x509: c",
                 demanding.endpoint() + ": the server [^;]*it may require a client certificate",
                 cleartext + ": the server is not a member, or it requires TLS",
                 withoutTls + ": no TLS response",

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ImportsTest {
     /// Every package of the main sources. A package may import only those that come before it.
     private static final List<String> ORDER = List.of("""
-            testkit api golang version raft
+            testkit api x509 golang version raft
             disk bolt raftpb wal snap
             heap schema mvcc watch lease auth entry v2 cluster apply
             client.transport client client.concurrency client.namespace client.leasing client.mirror client.naming
@@ -59,7 +59,7 @@ class ImportsTest {
             "proxy\\..*", "node.*|apply|mvcc|watch|v2|raft|wal|snap|bolt",
             // Leaves of the server.
             "config|logs", "(?!golang|version).*",
-            "loop|memory|tls|metrics", "(?!golang|version|config|logs).*");
+            "loop|memory|tls|metrics", "(?!x509|golang|version|config|logs).*");
 
     private static final Pattern REFERENCE = Pattern.compile("\\bdev\\.cetera\\.((?:[a-z0-9]+\\.)+)[A-Z]");
 

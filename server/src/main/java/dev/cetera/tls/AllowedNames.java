@@ -1,6 +1,6 @@
 package dev.cetera.tls;
 
-import java.net.InetAddress;
+import dev.cetera.x509.SubjectNames;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,25 +26,8 @@ public record AllowedNames(List<String> commonNames, List<String> hostnames) {
         if (!commonNames.isEmpty() && !commonNames.contains(CommonName.of(certificate))) {
             return COMMON_NAME_REFUSED;
         }
-        return hostnames.isEmpty() || hostnames.stream().anyMatch(host -> isValidFor(certificate, host))
+        return hostnames.isEmpty() || hostnames.stream().anyMatch(host -> SubjectNames.covers(certificate, host))
                 ? null
                 : HOSTNAME_REFUSED;
-    }
-
-    private static boolean isValidFor(X509Certificate certificate, String host) {
-        try {
-            var address = InetAddress.ofLiteral(host);
-            return PeerAddressVerifier.addresses(certificate).stream()
-                    .anyMatch(literal -> PeerAddressVerifier.is(literal, address));
-        } catch (IllegalArgumentException notAnAddress) {
-            return matches(PeerAddressVerifier.hosts(certificate), host);
-        }
-    }
-
-    /// Whether one of a certificate's DNS names covers a host. A `*` stands for the first label.
-    static boolean matches(List<String> names, String host) {
-        var relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
-        var wildcard = relative.replaceFirst("^[^.]*", "*");
-        return names.stream().anyMatch(name -> name.equalsIgnoreCase(relative) || name.equalsIgnoreCase(wildcard));
     }
 }

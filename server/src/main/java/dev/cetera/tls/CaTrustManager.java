@@ -1,53 +1,47 @@
 package dev.cetera.tls;
 
-import java.io.IOException;
+import dev.cetera.x509.CertificateVerifier;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies the remote certificate during a handshake. It accepts either certificates that chain to a trusted CA and
 /// have the required common name, if one is set, or all certificates. Immutable.
 final class CaTrustManager extends X509ExtendedTrustManager {
-    /// Null takes anybody's.
-    private final @Nullable X509ExtendedTrustManager authorities;
+    /// Null accepts every certificate.
+    private final @Nullable CertificateVerifier verifier;
+
+    /// The CAs that a certificate request names.
+    private final List<X509Certificate> advertised;
 
     private final AllowedNames names;
 
-    private CaTrustManager(@Nullable X509ExtendedTrustManager authorities, AllowedNames names) {
-        this.authorities = authorities;
+    private CaTrustManager(
+            @Nullable CertificateVerifier verifier, List<X509Certificate> advertised, AllowedNames names) {
+        this.verifier = verifier;
+        this.advertised = advertised;
         this.names = names;
     }
 
-    /// Of the authorities in these files, or those that the system trusts where there is none.
+    /// Trusts the CAs in these files, or the system's if there is no file.
     static CaTrustManager of(List<String> files, AllowedNames names) throws TlsException {
+        if (!files.isEmpty()) {
+            var verifier = new CertificateVerifier(read(files));
+            return new CaTrustManager(verifier, verifier.roots(), names);
+        }
+        var system = SystemRoots.of(System.getenv());
         try {
-            var trusted = files.isEmpty() ? SystemRoots.of(System.getenv()) : read(files);
-            KeyStore store = null; // stands for Java's own list
-            if (!trusted.isEmpty()) {
-                store = KeyStore.getInstance(KeyStore.getDefaultType());
-                store.load(null, null);
-                int count = 0;
-                for (var certificate : trusted) {
-                    store.setCertificateEntry(Integer.toString(count++), certificate);
-                }
-            }
-            var factory = TrustManagerFactory.getInstance("PKIX");
-            factory.init(store);
-            return new CaTrustManager((X509ExtendedTrustManager) factory.getTrustManagers()[0], names);
-        } catch (TlsException known) {
-            throw known;
-        } catch (GeneralSecurityException | IOException failed) {
-            throw new TlsException(
-                    "cannot use the CA certificates in " + files + " (" + failed.getMessage() + ")", failed);
+            var verifier = system.isEmpty() ? CertificateVerifier.ofJdkTrustStore() : new CertificateVerifier(system);
+            return new CaTrustManager(verifier, List.of(), names);
+        } catch (GeneralSecurityException failed) {
+            throw new TlsException("cannot use the JDK's trust store (" + failed.getMessage() + ")", failed);
         }
     }
 
@@ -65,64 +59,39 @@ final class CaTrustManager extends X509ExtendedTrustManager {
 
     /// For members whose certificates nobody signed.
     static CaTrustManager anybody() {
-        return new CaTrustManager(null, AllowedNames.ANY);
+        return new CaTrustManager(null, List.of(), AllowedNames.ANY);
     }
 
-    boolean takesAnybody() {
-        return authorities == null;
-    }
-
-    private void checkName(X509Certificate[] chain) throws CertificateException {
-        var rejection = names.rejection(chain[0]);
+    private void checkName(X509Certificate certificate) throws CertificateException {
+        var rejection = names.rejection(certificate);
         if (rejection != null) {
             throw new CertificateException(rejection);
+        }
+    }
+
+    void checkClient(List<X509Certificate> chain) throws CertificateException {
+        if (verifier != null) {
+            verifier.verifyClient(chain);
+            checkName(chain.getFirst());
         }
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        if (authorities != null) {
-            authorities.checkClientTrusted(AnyKeyUsage.of(chain), authType, engine);
-            checkName(chain);
-        }
+        checkClient(List.of(chain));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        if (authorities != null) {
+        if (verifier != null) {
             try {
-                checkServer(authorities, AnyKeyUsage.of(chain), authType, engine);
-                checkName(chain);
+                verifier.verifyServer(List.of(chain), engine.getPeerHost());
+                checkName(chain[0]);
             } catch (CertificateException refused) {
                 throw bad(refused);
             }
-        }
-    }
-
-    /// A host's name with an underscore, such as Docker Compose gives, is looked for here: Java refuses it before
-    /// it looks into the certificate.
-    private static void checkServer(
-            X509ExtendedTrustManager authorities, X509Certificate[] chain, String authType, SSLEngine engine)
-            throws CertificateException {
-        var host = engine.getPeerHost();
-        if (host == null || host.indexOf('_') < 0) {
-            authorities.checkServerTrusted(chain, authType, engine);
-        } else {
-            authorities.checkServerTrusted(chain, authType);
-            checkHost(chain[0], host);
-        }
-    }
-
-    /// A `*` in a certificate stands for the first label. The common name counts where there is no other.
-    private static void checkHost(X509Certificate certificate, String host) throws CertificateException {
-        var names = certificate.getSubjectAlternativeNames() == null
-                ? List.of(CommonName.of(certificate))
-                : PeerAddressVerifier.hosts(certificate);
-        if (!AllowedNames.matches(names, host)) {
-            throw new CertificateException(
-                    "x509: certificate is valid for " + String.join(", ", names) + ", not " + host);
         }
     }
 
@@ -158,10 +127,9 @@ final class CaTrustManager extends X509ExtendedTrustManager {
         throw new CertificateException("verification requires an SSLEngine");
     }
 
-    /// Empty: a client may show a certificate of any authority, it is looked at when it comes. Go does not
-    /// name them either way.
+    /// A client with several certificates chooses by these names. As in Go, the system's CAs are not named.
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return new X509Certificate[0];
+        return advertised.toArray(X509Certificate[]::new);
     }
 }

@@ -7,6 +7,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import java.security.cert.CertificateException;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,11 @@ public final class ClientTls {
     @GuardedBy("this")
     private @Nullable ReloadingFiles<Material> material;
 
-    private record Material(SslContext http, SslContext grpc) {}
+    private record Material(
+            SslContext http,
+            SslContext grpc,
+            CaTrustManager trust,
+            @Nullable CertifiedKey own) {}
 
     private ClientTls(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName) {
         this.side = side;
@@ -66,18 +71,37 @@ public final class ClientTls {
     private static Material read(Config.Tls side, TlsPolicy policy, AllowedNames names) throws TlsException {
         var caTrustManager =
                 side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), names);
+        var own = side.isEmpty() ? null : CertifiedKey.read(side.certificate(), side.key());
         return new Material(
-                SslContexts.client(builder(side, caTrustManager), policy),
-                SslContexts.grpcClient(builder(side, caTrustManager), policy));
+                SslContexts.client(builder(own, caTrustManager), policy),
+                SslContexts.grpcClient(builder(own, caTrustManager), policy),
+                caTrustManager,
+                own);
     }
 
-    private static SslContextBuilder builder(Config.Tls side, CaTrustManager caTrustManager) throws TlsException {
-        var builder = SslContextBuilder.forClient()
-                .trustManager(caTrustManager)
-                .endpointIdentificationAlgorithm(caTrustManager.takesAnybody() ? null : "HTTPS");
-        return side.isEmpty()
-                ? builder
-                : builder.keyManager(new SingleCertKeyManager(CertifiedKey.read(side.certificate(), side.key())));
+    private static SslContextBuilder builder(@Nullable CertifiedKey own, CaTrustManager caTrustManager) {
+        // The trust manager verifies the host name.
+        var builder = SslContextBuilder.forClient().trustManager(caTrustManager).endpointIdentificationAlgorithm(null);
+        return own == null ? builder : builder.keyManager(new SingleCertKeyManager(own));
+    }
+
+    /// Returns why a server that requires a certificate from this side's trusted CAs would reject this side. Empty
+    /// if it would not, or if this side has no trusted CA file.
+    public String certificateRejection() {
+        if (side.trust().isEmpty()) {
+            return "";
+        }
+        try {
+            var current = now();
+            var own = current.own();
+            if (own == null) {
+                return "it has no certificate";
+            }
+            current.trust().checkClient(own.chain());
+            return "";
+        } catch (TlsException | CertificateException rejected) {
+            return side.certificate() + ": " + rejected.getMessage();
+        }
     }
 
     /// For one new connection to a host: the other side must prove to be it.

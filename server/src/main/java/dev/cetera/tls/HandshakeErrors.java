@@ -1,11 +1,9 @@
 package dev.cetera.tls;
 
+import dev.cetera.x509.VerificationException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.nio.channels.ClosedChannelException;
-import java.security.cert.CertPathBuilderException;
-import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertificateNotYetValidException;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -14,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Describes handshake failures, with Go's error text where Go has one. Stateless.
 public final class HandshakeErrors {
-    static final String EXPIRED = "x509: certificate has expired or is not yet valid";
-
     /// Go accepts such a certificate. The JDK cannot parse it, and has no option for it.
     static final String EMPTY_SUBJECT =
             "x509: certificate has an empty subject and no critical subjectAltName extension, "
@@ -57,9 +53,7 @@ public final class HandshakeErrors {
             case ClosedChannelException _ -> "EOF";
             case SslHandshakeTimeoutException _ -> "i/o timeout";
             case NotSslRecordException _ -> "tls: first record does not look like a TLS handshake";
-            case CertificateExpiredException _ -> unverified(EXPIRED);
-            case CertificateNotYetValidException _ -> unverified(EXPIRED);
-            case CertPathBuilderException _ -> unverified("x509: certificate signed by unknown authority");
+            case VerificationException _ -> "tls: failed to verify certificate: " + text;
             default -> {
                 for (var own : List.of(AllowedNames.COMMON_NAME_REFUSED, AllowedNames.HOSTNAME_REFUSED)) {
                     if (text.contains(own)) {
@@ -80,10 +74,6 @@ public final class HandshakeErrors {
 
     static boolean isEmptySubject(Throwable failure) {
         return String.valueOf(failure.getMessage()).contains("subject field is empty");
-    }
-
-    private static String unverified(String why) {
-        return "tls: failed to verify certificate: " + why;
     }
 
     /// The line that etcd logs.

@@ -41,7 +41,7 @@ public final class ServerTls {
         HTTP_1_AND_2
     }
 
-    private record Material(SslContext http1, SslContext both, RevocationList revocations) {}
+    private record Material(SslContext http1, SslContext both, CaTrustManager trust, RevocationList revocations) {}
 
     private ServerTls(Supplier<Material> current, Rules rules) {
         this.current = current;
@@ -67,6 +67,7 @@ public final class ServerTls {
         return new Material(
                 SslContexts.http1Server(certifiedKey, caTrustManager, auth, policy),
                 SslContexts.server(certifiedKey, caTrustManager, auth, policy),
+                caTrustManager,
                 SslContexts.revocations(side));
     }
 
@@ -98,20 +99,21 @@ public final class ServerTls {
         if (shown.isEmpty()) {
             return;
         }
-        var own = shown.getFirst();
-        try {
-            own.checkValidity();
-        } catch (CertificateException overdue) {
-            throw new TlsException(HandshakeErrors.EXPIRED, overdue);
-        }
-        var rejection = rules.names().rejection(own);
-        if (rejection != null) {
-            throw new TlsException(rejection);
-        }
+        checkChain(shown);
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
-            PeerAddressVerifier.check(own, address.getAddress());
+            PeerAddressVerifier.check(shown.getFirst(), address.getAddress());
         }
-        current.get().revocations().check(shown);
+    }
+
+    /// A resumed session skips the trust manager, although any certificate of its chain may have expired since.
+    private void checkChain(List<X509Certificate> chain) throws TlsException {
+        var material = current.get();
+        try {
+            material.trust().checkClient(chain);
+        } catch (CertificateException rejected) {
+            throw new TlsException(HandshakeErrors.of(rejected), rejected);
+        }
+        material.revocations().check(chain);
     }
 
     /// The certificates that the other side has shown, its own first.

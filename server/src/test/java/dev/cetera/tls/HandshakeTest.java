@@ -3,6 +3,7 @@ package dev.cetera.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cetera.client.transport.TlsContexts;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
 import dev.cetera.tls.TestAuthority.Signed;
@@ -17,17 +18,32 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.TrustManager;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.bouncycastle.asn1.misc.MiscObjectIdentifiers;
+import org.bouncycastle.asn1.misc.NetscapeCertType;
 import org.bouncycastle.asn1.x500.RDN;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +54,11 @@ import org.junit.jupiter.api.io.TempDir;
 class HandshakeTest {
     private static final SocketAddress HERE = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private static final String ADDRESS = "IP:127.0.0.1";
+
+    private static final String UNVERIFIED = "tls: failed to verify certificate: ";
+    private static final String EXPIRED = UNVERIFIED + "x509: certificate has expired or is not yet valid";
+    private static final Duration YEAR = Duration.ofDays(365);
+    private static final Duration OVER = Duration.ofHours(1);
 
     @TempDir
     Path directory;
@@ -192,7 +213,7 @@ class HandshakeTest {
             shake(open(side(own)), dialing(client));
 
             assertThatThrownBy(() -> shake(open(side(server)), dialing(own)))
-                    .hasStackTraceContaining("does not permit use for TLS client authentication");
+                    .hasStackTraceContaining("x509: certificate specifies an incompatible key usage");
         }
     }
 
@@ -201,7 +222,120 @@ class HandshakeTest {
         var old = authority.sign("old", Wish.of("member", ADDRESS).expired());
 
         assertThatThrownBy(() -> shake(open(side(server)), dialing(old)))
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).endsWith(HandshakeErrors.EXPIRED));
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).startsWith(EXPIRED));
+    }
+
+    /// Connects as the Java client, `ceteractl` and the gRPC proxy do.
+    private void shakeAsClientLibrary(ServerTls accepting, Path trusted) throws IOException {
+        var context = TlsContexts.context(trusted, client.certificate(), client.key(), TlsContexts.Checks.ALL);
+        var handler = accepting.newHandler(
+                UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000);
+        shake(context.createSSLEngine("127.0.0.1", 2379), handler.engine(), ByteBuffer.allocate(1 << 16));
+    }
+
+    private static void assertRejected(ThrowingCallable handshake, String reason) {
+        assertThatThrownBy(handshake)
+                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).startsWith(reason));
+    }
+
+    @Test
+    void aRenewedCaStillCountsInBothDirections() throws IOException {
+        var issuer = new GeneralNames(new GeneralName(new X500Name("CN=ca")));
+        var oldIdentifiers = Extension.create(
+                Extension.authorityKeyIdentifier,
+                false,
+                new AuthorityKeyIdentifier(
+                        new byte[] {1}, issuer, authority.certificate().getSerialNumber()));
+        server = authority.sign("server", Wish.of("server", ADDRESS), oldIdentifiers);
+        client = authority.sign("client", Wish.of("member", ADDRESS), oldIdentifiers);
+
+        authority.renew(
+                YEAR,
+                Extension.create(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(new byte[] {2})));
+
+        assertThat(ServerTls.shown(shake(open(side(server)), dialing(client)))).containsExactly(client.x509());
+        shakeAsClientLibrary(open(side(server)), authority.file());
+    }
+
+    @Test
+    void anExpiredCaDoesNotCountButTheOthersInItsFileDo() throws IOException {
+        var retired = new TestAuthority(directory, "retired");
+        var orphan = retired.sign("orphan", Wish.of("member", ADDRESS));
+        retired.renew(OVER);
+        TestAuthority.replace(authority.file(), Files.readString(retired.file()) + Files.readString(authority.file()));
+
+        shake(open(side(server)), dialing(client));
+        assertRejected(() -> shake(open(side(server)), dialing(orphan)), EXPIRED);
+        assertRejected(() -> shake(open(side(orphan)), dialing(client)), EXPIRED);
+        assertRejected(() -> shakeAsClientLibrary(open(side(orphan)), authority.file()), EXPIRED);
+    }
+
+    @Test
+    void aResumedSessionIsRejectedOnceItsCaHasExpired() throws IOException {
+        var session = shake(open(side(server)), dialing(client));
+
+        authority.renew(OVER);
+
+        assertRejected(() -> open(side(server)).admit(session, HERE), EXPIRED);
+    }
+
+    @Test
+    void theLimitsOfATrustedCaHold() throws IOException {
+        var team = new TestAuthority(directory, "team");
+        var permitted = new GeneralSubtree[] {new GeneralSubtree(new GeneralName(GeneralName.dNSName, ".team.test"))};
+        team.renew(YEAR, Extension.create(Extension.nameConstraints, true, new NameConstraints(permitted, null)));
+        var web = new TestAuthority(directory, "web");
+        web.renew(
+                YEAR,
+                Extension.create(
+                        Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth)));
+        TestAuthority.replace(
+                authority.file(),
+                Files.readString(authority.file()) + Files.readString(team.file()) + Files.readString(web.file()));
+        var port = open(side(server));
+
+        shake(port, dialing(team.sign("inside", Wish.of("inside", "DNS:app.team.test"))));
+        assertRejected(
+                () -> shake(port, dialing(team.sign("outside", Wish.of("outside", "DNS:app.other.test")))),
+                UNVERIFIED + "x509: a root or intermediate certificate is not authorized to sign for this name:"
+                        + " DNS name \"app.other.test\" is not permitted by any constraint");
+        var website = web.sign("website", Wish.of("website", ADDRESS));
+        shake(open(side(website)), dialing(client));
+        assertRejected(
+                () -> shake(port, dialing(website)),
+                UNVERIFIED + "x509: certificate specifies an incompatible key usage");
+    }
+
+    @Test
+    void theNetscapeCertificateTypeIsIgnored() throws IOException {
+        var type = Extension.create(
+                MiscObjectIdentifiers.netscapeCertType, false, new NetscapeCertType(NetscapeCertType.sslServer));
+        var own = authority.sign("own", Wish.of("member", ADDRESS), type);
+
+        assertThat(ServerTls.shown(shake(open(side(server)), dialing(own)))).containsExactly(own.x509());
+    }
+
+    @Test
+    void aClientCanChooseItsCertificateByTheCasThatTheServerNames() throws Exception {
+        var store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        var foreign = new TestAuthority(directory, "other").sign("foreign", Wish.of("foreign"));
+        var entries = Map.of("a", foreign, "b", client, "c", foreign);
+        for (var entry : entries.entrySet()) {
+            var own = entry.getValue();
+            store.setKeyEntry(entry.getKey(), own.keys().getPrivate(), new char[0], new Certificate[] {own.x509()});
+        }
+        var keys = KeyManagerFactory.getInstance("PKIX");
+        keys.init(store, new char[0]);
+        var context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), new TrustManager[] {CaTrustManager.anybody()}, null);
+        var accepting = open(side(server))
+                .newHandler(UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1, Runnable::run, 1000)
+                .engine();
+
+        shake(context.createSSLEngine(), accepting, ByteBuffer.allocate(1 << 16));
+
+        assertThat(ServerTls.shown(accepting.getSession())).containsExactly(client.x509());
     }
 
     @Test

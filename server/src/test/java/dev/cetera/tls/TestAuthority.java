@@ -40,8 +40,8 @@ public final class TestAuthority {
     private final KeyPair keys = pair();
     private final X500Name name;
     private final Path directory;
-    private final X509Certificate certificate;
-    private int serial = 100;
+    private X509Certificate certificate;
+    private int serial = 99;
 
     /// A certificate and its key in files.
     public record Signed(Path certificate, Path key, X509Certificate x509, KeyPair keys) {
@@ -92,12 +92,27 @@ public final class TestAuthority {
     public TestAuthority(Path directory, String commonName) {
         this.directory = directory;
         name = new X500Name("CN=" + commonName);
+        certificate = selfSign(DAY.multipliedBy(30));
+    }
+
+    /// Replaces the CA's certificate by one with the same key and subject and a new serial number.
+    ///
+    /// @param lifetime from yesterday on; may be over
+    public void renew(Duration lifetime, Extension... extensions) {
+        certificate = selfSign(lifetime, extensions);
+    }
+
+    private X509Certificate selfSign(Duration lifetime, Extension... extensions) {
         try {
             var builder = new JcaX509v3CertificateBuilder(
-                            name, BigInteger.ONE, yesterday(), at(DAY.multipliedBy(30)), name, keys.getPublic())
+                            name, BigInteger.valueOf(serial++), yesterday(), at(lifetime), name, keys.getPublic())
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-            certificate = sign(builder);
-            write(file(), "CERTIFICATE", certificate.getEncoded());
+            for (var extension : extensions) {
+                builder.addExtension(extension);
+            }
+            var signed = sign(builder);
+            write(file(), "CERTIFICATE", signed.getEncoded());
+            return signed;
         } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
             throw new IllegalStateException(failed);
         }
@@ -138,7 +153,7 @@ public final class TestAuthority {
     }
 
     /// Signs a certificate, in files of this name.
-    public Signed sign(String file, Wish wish) {
+    public Signed sign(String file, Wish wish, Extension... extensions) {
         var pair = pair();
         try {
             var names = new ArrayList<GeneralName>();
@@ -163,6 +178,9 @@ public final class TestAuthority {
             var usage = wish.usage();
             if (usage != null) {
                 builder.addExtension(Extension.keyUsage, false, usage);
+            }
+            for (var extension : extensions) {
+                builder.addExtension(extension);
             }
             var signed =
                     new Signed(directory.resolve(file + ".pem"), directory.resolve(file + ".key"), sign(builder), pair);

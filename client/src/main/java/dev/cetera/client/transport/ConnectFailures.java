@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.x509.VerificationException;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import java.io.EOFException;
@@ -74,8 +75,12 @@ public record ConnectFailures(
         var causes = chain(failure);
         var reason = causes.get(causes.size() - 1);
         var text = String.valueOf(reason.getMessage());
-        if (text.contains("certification path") || text.contains("trust anchor")) {
-            return untrusted;
+        // The other two texts are the JDK's, for an application's own SSLContext.
+        if (text.startsWith(VerificationException.UNKNOWN_AUTHORITY)
+                || text.contains("certification path")
+                || text.contains("trust anchor")) {
+            int hint = text.indexOf(" (possibly because of ");
+            return hint < 0 ? untrusted : untrusted + text.substring(hint);
         }
         if (text.contains("Unsupported or unrecognized SSL message")
                 || text.contains("not an SSL/TLS record")

@@ -1,5 +1,6 @@
 package dev.cetera.client.transport;
 
+import dev.cetera.x509.CertificateVerifier;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
-import java.security.KeyStore;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -22,8 +22,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -81,25 +81,11 @@ public final class TlsContexts {
     }
 
     /// @param authorities null for those that Java trusts
-    private static X509ExtendedTrustManager trusting(@Nullable Path authorities)
+    private static CertificateVerifier trusting(@Nullable Path authorities)
             throws IOException, GeneralSecurityException {
-        @Nullable KeyStore store = null;
-        if (authorities != null) {
-            store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            int number = 0;
-            for (var certificate : Pem.certificates(authorities)) {
-                store.setCertificateEntry("ca-" + number++, certificate);
-            }
-        }
-        var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(store);
-        for (var manager : factory.getTrustManagers()) {
-            if (manager instanceof X509ExtendedTrustManager found) {
-                return found;
-            }
-        }
-        throw new GeneralSecurityException("no X.509 trust manager available");
+        return authorities == null
+                ? CertificateVerifier.ofJdkTrustStore()
+                : new CertificateVerifier(Pem.certificates(authorities));
     }
 
     private record Identity(X509Certificate[] chain, PrivateKey key) {}
@@ -228,73 +214,37 @@ public final class TlsContexts {
 
     /// Verifies server certificates against the CAs; accepts any certificate if there is no trust source.
     private static final class ServerTrustManager extends X509ExtendedTrustManager {
-        /// The kind of name in a certificate that stands for a host.
-        private static final int DNS_NAME = 2;
-        /// Where a key's usages tell whether it is for signatures.
-        private static final int DIGITAL_SIGNATURE = 0;
-
-        private final @Nullable ReloadingValue<X509ExtendedTrustManager> authorities;
-
+        private final @Nullable ReloadingValue<CertificateVerifier> verifier;
         private final String serverName;
 
-        ServerTrustManager(@Nullable ReloadingValue<X509ExtendedTrustManager> authorities, String serverName) {
+        ServerTrustManager(@Nullable ReloadingValue<CertificateVerifier> verifier, String serverName) {
             this.serverName = serverName;
-            this.authorities = authorities;
+            this.verifier = verifier;
         }
 
-        /// A host's name with an underscore, such as Docker Compose gives, is looked for here: Java refuses it
-        /// before it looks into the certificate.
+        private void verify(X509Certificate[] chain, @Nullable String host) throws CertificateException {
+            if (verifier != null) {
+                verifier.get().verifyServer(List.of(chain), serverName.isEmpty() ? host : serverName);
+            }
+        }
+
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
                 throws CertificateException {
-            if (authorities == null) {
-                return;
-            }
-            var peer = serverName.isEmpty() ? engine.getPeerHost() : serverName;
-            if (peer == null || (serverName.isEmpty() && peer.indexOf('_') < 0)) {
-                authorities.get().checkServerTrusted(chain, exchange(chain[0], type), engine);
-                return;
-            }
-            authorities.get().checkServerTrusted(chain, exchange(chain[0], type));
-            int port = peer.indexOf(':'); // gRPC takes it for a part of such a name
-            var host = port < 0 ? peer : peer.substring(0, port);
-            if (!isFor(host, chain[0])) {
-                throw new CertificateException("server certificate is not valid for host " + host);
-            }
-        }
-
-        /// The exchange of keys that Java is to judge a certificate for. Those of today need a key for signatures.
-        /// But etcd doesn't look at that, and widespread recipes make keys for encipherment alone, as RSA's
-        /// exchange needs them.
-        private static String exchange(X509Certificate certificate, String type) {
-            var usage = certificate.getKeyUsage();
-            return usage == null || usage[DIGITAL_SIGNATURE] ? type : "RSA";
-        }
-
-        /// Whether a certificate names the host; a `*` in it stands for the first label.
-        private static boolean isFor(String host, X509Certificate certificate) throws CertificateException {
-            var names = certificate.getSubjectAlternativeNames();
-            var wildcard = host.replaceFirst("^[^.]*", "*");
-            return names != null
-                    && names.stream()
-                            .filter(name -> name.get(0).equals(DNS_NAME))
-                            .map(name -> String.valueOf(name.get(1)))
-                            .anyMatch(name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(wildcard));
+            verify(chain, engine.getPeerHost());
         }
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
                 throws CertificateException {
-            if (authorities != null) {
-                authorities.get().checkServerTrusted(chain, exchange(chain[0], type), socket);
-            }
+            verify(
+                    chain,
+                    socket instanceof SSLSocket tls ? tls.getHandshakeSession().getPeerHost() : null);
         }
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-            if (authorities != null) {
-                authorities.get().checkServerTrusted(chain, exchange(chain[0], type));
-            }
+            verify(chain, null);
         }
 
         @Override
@@ -316,9 +266,9 @@ public final class TlsContexts {
 
         @Override
         public X509Certificate[] getAcceptedIssuers() {
-            return authorities == null
+            return verifier == null
                     ? new X509Certificate[0]
-                    : authorities.get().getAcceptedIssuers();
+                    : verifier.get().roots().toArray(new X509Certificate[0]);
         }
     }
 }

@@ -108,9 +108,6 @@ public final class ConnectionDiagnosis {
                 (SSLSocket) context.getSocketFactory().createSocket(socket, name, endpointAddress.port(), true)) {
             SSLParameters parameters = secure.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2"});
-            if (checks == TlsContexts.Checks.ALL) {
-                parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            }
             secure.setSSLParameters(parameters);
             try {
                 secure.startHandshake();

@@ -1,0 +1,285 @@
+package dev.cetera.x509;
+
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/// Decides whether a certificate chains to a trusted CA, with the verdict of Go's `crypto/x509`.
+///
+/// The JDK validates each signature, and certificate policies ([Pkix]). This class adds what Go does differently:
+///
+/// - An issuer is found by its subject and signature alone, and every candidate is tried.
+/// - The validity, path length, name constraints and extended key usage of the trusted CA count like any other's.
+/// - The key usage of the leaf and Netscape's extensions are ignored.
+///
+/// Immutable.
+public final class CertificateVerifier {
+    /// Go's bound on the work that a remote side can cause.
+    private static final int MAX_SIGNATURE_CHECKS = 100;
+
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
+    private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+    private static final String POLICY_CONSTRAINTS = "2.5.29.36";
+    private static final int KEY_CERT_SIGN = 5;
+
+    /// The extensions that may always be critical.
+    private static final Set<String> UNDERSTOOD = Set.of(
+            "2.5.29.15", // key usage
+            "2.5.29.19", // basic constraints
+            "2.5.29.32", // certificate policies
+            "2.5.29.33", // policy mappings
+            "2.5.29.54", // inhibit anyPolicy
+            POLICY_CONSTRAINTS,
+            EXTENDED_KEY_USAGE,
+            Pkix.CRL_DISTRIBUTION_POINTS);
+
+    private final List<X509Certificate> roots;
+
+    public CertificateVerifier(Collection<X509Certificate> roots) {
+        this.roots = roots.stream().distinct().toList();
+    }
+
+    /// Returns a verifier for the CAs in the JDK's trust store.
+    public static CertificateVerifier ofJdkTrustStore() throws GeneralSecurityException {
+        var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init((KeyStore) null);
+        var roots = new ArrayList<X509Certificate>();
+        for (var manager : factory.getTrustManagers()) {
+            if (manager instanceof X509TrustManager x509) {
+                roots.addAll(List.of(x509.getAcceptedIssuers()));
+            }
+        }
+        return new CertificateVerifier(roots);
+    }
+
+    public List<X509Certificate> roots() {
+        return roots;
+    }
+
+    /// Verifies a client's certificate.
+    ///
+    /// @param presented the leaf, followed by any intermediates in any order
+    public void verifyClient(List<X509Certificate> presented) throws VerificationException {
+        checkCertificate(presented.get(0));
+        new Search(presented, CLIENT_AUTH, false).run();
+    }
+
+    /// Verifies a server's certificate. As in etcd 3.3, the common name of a certificate without alternative names
+    /// counts as its host name, unless a CA has name constraints; newer Go releases reject such a certificate.
+    ///
+    /// @param presented the leaf, followed by any intermediates in any order
+    /// @param peer the dialed DNS name or IP address. A port is ignored: gRPC leaves it on a name with an
+    ///     underscore.
+    public void verifyServer(List<X509Certificate> presented, @Nullable String peer) throws VerificationException {
+        if (peer == null) {
+            throw new VerificationException("x509: cannot verify a server without its host name");
+        }
+        var host = peer.replaceFirst("^([^:]*|\\[.*]):\\d+$", "$1");
+        var leaf = presented.get(0);
+        checkCertificate(leaf);
+        boolean byCommonName = SubjectNames.onlyCommonNameCovers(leaf, host);
+        if (!byCommonName) {
+            SubjectNames.verify(leaf, host);
+        }
+        new Search(presented, SERVER_AUTH, byCommonName).run();
+    }
+
+    /// Checks what holds for a certificate at any position in a chain.
+    private static void checkCertificate(X509Certificate certificate) throws VerificationException {
+        for (var oid : Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
+            boolean understood = switch (oid) {
+                case SubjectNames.EXTENSION -> !SubjectNames.of(certificate).isEmpty();
+                case NameConstraints.EXTENSION -> !new NameConstraints(certificate).hasUnsupported();
+                default -> UNDERSTOOD.contains(oid);
+            };
+            if (!understood) {
+                throw new VerificationException("x509: unhandled critical extension");
+            }
+        }
+        var now = Instant.now();
+        var start = certificate.getNotBefore().toInstant();
+        var end = certificate.getNotAfter().toInstant();
+        if (now.isBefore(start) || now.isAfter(end)) {
+            throw new VerificationException("x509: certificate has expired or is not yet valid: current time "
+                    + now.truncatedTo(ChronoUnit.SECONDS)
+                    + (now.isBefore(start) ? " is before " + start : " is after " + end));
+        }
+    }
+
+    /// Whether the certificate's extensions, if it has any, allow it to sign certificates.
+    private static boolean maySign(X509Certificate ca) {
+        var usage = Objects.requireNonNullElse(ca.getKeyUsage(), new boolean[0]);
+        boolean restricted = false;
+        for (boolean bit : usage) {
+            restricted |= bit;
+        }
+        return (ca.getVersion() < 3 || ca.getBasicConstraints() >= 0) && (!restricted || usage[KEY_CERT_SIGN]);
+    }
+
+    private static boolean allowsUsage(X509Certificate certificate, String usage) throws VerificationException {
+        if (Der.extension(certificate, EXTENDED_KEY_USAGE).isEmpty()) {
+            return true;
+        }
+        try {
+            var usages = certificate.getExtendedKeyUsage();
+            return usages != null && (usages.contains(usage) || usages.contains(ANY_USAGE));
+        } catch (CertificateParsingException e) {
+            throw Der.malformed();
+        }
+    }
+
+    /// Whether two certificates are for the same entity, which a chain may contain only once.
+    private static boolean isSameEntity(X509Certificate one, X509Certificate other) {
+        return one.getSubjectX500Principal().equals(other.getSubjectX500Principal())
+                && one.getPublicKey().equals(other.getPublicKey())
+                && Arrays.equals(
+                        one.getExtensionValue(SubjectNames.EXTENSION), other.getExtensionValue(SubjectNames.EXTENSION));
+    }
+
+    /// One depth-first search for a valid chain. Confined to the calling thread.
+    private final class Search {
+        private final List<X509Certificate> intermediates;
+        private final String usage;
+        private final boolean byCommonName;
+
+        /// From the leaf upwards.
+        private final List<X509Certificate> chain = new ArrayList<>();
+
+        private int signatureChecks;
+
+        /// Why the last CA that had really signed a certificate of the chain was rejected.
+        private @Nullable VerificationException rejection;
+
+        /// Why the first CA with the right subject was not the issuer.
+        private String hint = "";
+
+        Search(List<X509Certificate> presented, String usage, boolean byCommonName) {
+            this.intermediates = presented.stream().skip(1).distinct().toList();
+            this.usage = usage;
+            this.byCommonName = byCommonName;
+            chain.add(presented.get(0));
+        }
+
+        void run() throws VerificationException {
+            if (roots.contains(chain.get(0))) {
+                checkChain();
+            } else if (!extend()) {
+                throw rejection != null
+                        ? rejection
+                        : new VerificationException(VerificationException.UNKNOWN_AUTHORITY + hint);
+            }
+        }
+
+        private boolean extend() {
+            return extendBy(roots, true) || extendBy(intermediates, false);
+        }
+
+        private boolean extendBy(List<X509Certificate> candidates, boolean trusted) {
+            var child = chain.get(chain.size() - 1);
+            var issuer = child.getIssuerX500Principal().getEncoded();
+            for (var ca : candidates) {
+                if (!Arrays.equals(issuer, ca.getSubjectX500Principal().getEncoded())) {
+                    continue;
+                }
+                if (++signatureChecks > MAX_SIGNATURE_CHECKS) {
+                    rejection = new VerificationException(
+                            "x509: signature check attempts limit reached while verifying certificate chain");
+                    return false;
+                }
+                if (chain.stream().noneMatch(each -> isSameEntity(each, ca))
+                        && hasSigned(ca, child)
+                        && completes(ca, trusted)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        private boolean hasSigned(X509Certificate ca, X509Certificate child) {
+            try {
+                if (!maySign(ca)) {
+                    throw new VerificationException(
+                            "x509: invalid signature: parent certificate cannot sign this kind of certificate");
+                }
+                Pkix.validate(List.of(child), ca);
+                return true;
+            } catch (GeneralSecurityException e) {
+                if (hint.isEmpty()) {
+                    hint = " (possibly because of \"" + e.getMessage()
+                            + "\" while trying to verify candidate authority certificate \""
+                            + ca.getSubjectX500Principal().getName() + "\")";
+                }
+                return false;
+            }
+        }
+
+        /// Whether a valid chain continues with `ca`.
+        private boolean completes(X509Certificate ca, boolean trusted) {
+            int intermediatesBelow = chain.size() - 1;
+            chain.add(ca);
+            try {
+                checkCertificate(ca);
+                if (ca.getVersion() < 3 && !trusted) {
+                    throw new VerificationException("x509: certificate is not authorized to sign other certificates");
+                }
+                if (ca.getVersion() >= 3 && intermediatesBelow > ca.getBasicConstraints()) {
+                    throw new VerificationException("x509: too many intermediates for path length constraint");
+                }
+                if (!trusted) {
+                    return extend();
+                }
+                checkChain();
+                return true;
+            } catch (VerificationException e) {
+                rejection = e;
+                return false;
+            } finally {
+                chain.remove(chain.size() - 1);
+            }
+        }
+
+        /// Checks the constraints that the CAs of a complete chain put on the certificates below them.
+        private void checkChain() throws VerificationException {
+            for (int i = 0; i < chain.size(); i++) {
+                if (!allowsUsage(chain.get(i), usage)) {
+                    throw new VerificationException("x509: certificate specifies an incompatible key usage");
+                }
+                var constraints = new NameConstraints(chain.get(i));
+                if (byCommonName && !constraints.isEmpty()) {
+                    throw new VerificationException(
+                            "x509: certificate relies on legacy Common Name field, use SANs instead");
+                }
+                for (var below : chain.subList(0, i)) {
+                    constraints.check(below);
+                }
+            }
+            checkPolicies();
+        }
+
+        /// Policies can invalidate a chain only if one of its certificates requires them.
+        private void checkPolicies() throws VerificationException {
+            var path = chain.subList(0, chain.size() - 1);
+            if (path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS) != null)) {
+                try {
+                    Pkix.validate(path, chain.get(chain.size() - 1));
+                } catch (GeneralSecurityException e) {
+                    throw new VerificationException("x509: no valid chains built: " + e.getMessage());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,6 @@
+/// Certificate verification by the rules of Go's `crypto/x509`, shared by the member, the proxies, the client and
+/// `ceteractl`. Start at [dev.cetera.x509.CertificateVerifier]. Not part of the public API.
+@NullMarked
+package dev.cetera.x509;
+
+import org.jspecify.annotations.NullMarked;
