@@ -1,0 +1,113 @@
+package dev.cetera.lab.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.Gson;
+import dev.cetera.lab.cluster.ReferencePrograms;
+import dev.cetera.lab.interop.ChainGenerator.Chain;
+import dev.cetera.testkit.Evidence;
+import dev.cetera.x509.CertificateVerifier;
+import dev.cetera.x509.VerificationException;
+import java.nio.file.Files;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Generated chains get the same verdict from [CertificateVerifier] as from Go's `crypto/x509`. `-Dcetera.chains=N`
+/// sets their number. After a failure, line N + 1 of `chains.json` in the evidence has the certificates of seed N.
+@Tag("interop")
+class CertificatesInteropTest {
+    private static final int CHAINS = Integer.getInteger("cetera.chains", 700);
+    private static final String OK = "ok";
+
+    /// The one deliberate difference. Go reports it before it looks at the rest of the chain.
+    private static final String COMMON_NAME_ONLY = "relies on legacy Common Name field";
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void chainsGetTheVerdictOfGo() throws Exception {
+        var generator = new ChainGenerator();
+        var ours = new ArrayList<String>();
+        var requests = evidence.directory().resolve("chains.json");
+        var gson = new Gson();
+        try (var out = Files.newBufferedWriter(requests)) {
+            for (int seed = 0; seed < CHAINS; seed++) {
+                var chain = generator.generate(seed);
+                ours.add(verdict(chain));
+                var request = Map.of(
+                        "Roots", base64(chain.roots()), "Presented", base64(chain.presented()), "Host", chain.host());
+                out.write(gson.toJson(request) + "\n");
+            }
+        }
+        var process = new ProcessBuilder(
+                        ReferencePrograms.path("go-x509", "go-x509").toString())
+                .redirectInput(requests.toFile())
+                .redirectErrorStream(true)
+                .start();
+        List<String> go;
+        try (var lines = process.inputReader()) {
+            go = lines.lines().toList();
+        }
+
+        assertThat(go).hasSize(CHAINS);
+        var differences = new ArrayList<String>();
+        for (int seed = 0; seed < CHAINS; seed++) {
+            if (go.get(seed).equals(OK) != ours.get(seed).equals(OK)
+                    && !go.get(seed).contains(COMMON_NAME_ONLY)) {
+                differences.add("seed " + seed + ": Go: " + go.get(seed) + "; ours: " + ours.get(seed) + "\n");
+            }
+        }
+        assertThat(differences).isEmpty();
+        assertThat(go.stream().filter(OK::equals).count()).isBetween(CHAINS / 5L, CHAINS * 4L / 5);
+        for (var reason : List.of(
+                "has expired or is not yet valid",
+                "signed by unknown authority",
+                "insecure algorithm",
+                "parent certificate cannot sign",
+                "not authorized to sign other certificates",
+                "too many intermediates",
+                "is not permitted by any constraint",
+                "is excluded by",
+                "incompatible key usage",
+                "unhandled critical extension",
+                "no valid chains built",
+                "certificate is valid for")) {
+            assertThat(go.stream().anyMatch(line -> line.contains(reason)))
+                    .as("Go reports: %s", reason)
+                    .isTrue();
+            assertThat(ours.stream().anyMatch(line -> line.contains(reason)))
+                    .as("we report: %s", reason)
+                    .isTrue();
+        }
+    }
+
+    private static String verdict(Chain chain) {
+        var verifier = new CertificateVerifier(chain.roots());
+        try {
+            if (chain.host().isEmpty()) {
+                verifier.verifyClient(chain.presented());
+            } else {
+                verifier.verifyServer(chain.presented(), chain.host());
+            }
+            return OK;
+        } catch (VerificationException rejected) {
+            return String.valueOf(rejected.getMessage());
+        }
+    }
+
+    private static List<String> base64(List<X509Certificate> certificates) throws CertificateEncodingException {
+        var encoded = new ArrayList<String>();
+        for (var certificate : certificates) {
+            encoded.add(Base64.getEncoder().encodeToString(certificate.getEncoded()));
+        }
+        return encoded;
+    }
+}
