@@ -190,7 +190,7 @@ public final class Cetera implements AutoCloseable {
         }
         var forClients = all.and(servicesForClients(local), node, metrics);
         local.serve(forClients);
-        peer.serve(all, PeerEndpoints.router(node));
+        peer.serve(all, PeerEndpoints.router(node, dialing::certificateRejection));
         messages.start(running.inbound());
         // Open watches would go on reporting the member's own revisions.
         var _ = running.diverged().thenRun(client::disconnect);

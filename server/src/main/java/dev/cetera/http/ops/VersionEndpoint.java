@@ -1,5 +1,6 @@
 package dev.cetera.http.ops;
 
+import com.google.gson.JsonPrimitive;
 import dev.cetera.http.HttpRouter;
 import dev.cetera.http.Request;
 import dev.cetera.http.Response;
@@ -30,9 +31,15 @@ public final class VersionEndpoint implements HttpRouter.Handler {
         return new VersionEndpoint(node::release, node::clusterVersion, () -> "");
     }
 
-    public static VersionEndpoint forPeers(Node node) {
-        return new VersionEndpoint(
-                node::release, node::clusterVersion, () -> peerFields(node.readyVersion(), node.lowestEtcdRelease()));
+    /// For the peer port.
+    ///
+    /// @param certificateRejection why peers that require a certificate would reject this member's, or empty
+    public static VersionEndpoint forPeers(Node node, Supplier<String> certificateRejection) {
+        return new VersionEndpoint(node::release, node::clusterVersion, () -> {
+            var rejection = Feature.TRUSTED_CA_REQUIRES_CERTS.in(node.release()) ? "" : certificateRejection.get();
+            return peerFields(node.readyVersion(), node.lowestEtcdRelease())
+                    + (rejection.isEmpty() ? "" : ",\"certificateRejection\":" + new JsonPrimitive(rejection));
+        });
     }
 
     /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.

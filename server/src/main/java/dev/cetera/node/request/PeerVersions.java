@@ -40,7 +40,8 @@ final class PeerVersions {
 
     /// Returns the reports of this member and of all others that respond, by member ID.
     CompletableFuture<Map<Long, PeerClient.Versions>> ofAllMembers() {
-        var responses = new ConcurrentHashMap<>(Map.of(engine.memberId(), engine.versions()));
+        var own = engine.versions().withCertificateRejection(engine.peers().certificateRejection());
+        var responses = new ConcurrentHashMap<>(Map.of(engine.memberId(), own));
         var requests = others().stream()
                 .filter(member -> engine.link().activeSince(member.id()).isPresent())
                 .map(member ->

@@ -72,6 +72,9 @@ final class ReleasePlan {
         if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(current)) {
             now.members().forEach(member -> checkLearnerMark(member, conf));
         }
+        if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(target) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(current)) {
+            now.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
+        }
         var next = obstacles.isEmpty() && reports.size() == now.members().size() ? nextStep() : null;
         if (next != null) {
             fixed().stream().filter(report -> !survives(report, next)).forEach(this::addObstacle);
@@ -95,6 +98,18 @@ final class ReleasePlan {
         } else if (!member.learner() && conf.learners().contains(member.id())) {
             obstacles.add(
                     "member " + name(member) + " is a learner but is listed as a voter; remove it and add it again");
+        }
+    }
+
+    /// Open connections outlive the change, so an unfit certificate would cost the quorum only at a later restart.
+    private void checkPeerCertificate(Member member, @Nullable Versions response) {
+        boolean dialsWithTls = now.members().stream()
+                .filter(other -> other.id() != member.id())
+                .flatMap(other -> other.peerUrls().stream())
+                .anyMatch(url -> url.startsWith("https:") || url.startsWith("unixs:"));
+        if (dialsWithTls && response != null && !response.certificateRejection().isEmpty()) {
+            obstacles.add("from 3.4 on, peers with --peer-trusted-ca-file would reject member " + name(member) + " ("
+                    + response.certificateRejection() + "); give it a peer certificate that is valid for clients too");
         }
     }
 

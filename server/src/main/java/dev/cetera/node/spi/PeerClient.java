@@ -36,8 +36,24 @@ public interface PeerClient {
     /// @param newest  the newest release that it can present; empty if it presents only `server`
     /// @param ready   the cluster version for which etcd can take over its directory; empty if none or unknown
     /// @param peersEtcd the lowest release that it knows of its etcd peers; empty if it knows none
-    record Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
+    /// @param certificateRejection its [PeerClient#certificateRejection], at releases that require no certificate
+    record Versions(
+            String server,
+            String cluster,
+            String program,
+            String newest,
+            String ready,
+            String peersEtcd,
+            String certificateRejection) {
         private static final String OURS = "cetera";
+
+        public Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
+            this(server, cluster, program, newest, ready, peersEtcd, "");
+        }
+
+        public Versions withCertificateRejection(String rejection) {
+            return new Versions(server, cluster, program, newest, ready, peersEtcd, rejection);
+        }
 
         public static Versions ofCetera(
                 Version release, @Nullable Version cluster, @Nullable Version ready, @Nullable Version peersEtcd) {
@@ -92,6 +108,11 @@ public interface PeerClient {
     record ClusterView(long clusterId, List<Member> members) {}
 
     CompletableFuture<Versions> versions(Member member);
+
+    /// Returns why peers that require a certificate would reject this member's; empty if no reason is known.
+    default String certificateRejection() {
+        return "";
+    }
 
     /// Fetches the cluster's ID and members. Called before this member has an ID of its own.
     CompletableFuture<ClusterView> members(String peerUrl);

@@ -29,6 +29,7 @@ import java.io.StringReader;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Serves the non-raft endpoints of the peer port, in the formats of etcd 3.3 and with the additions of later releases.
@@ -46,10 +47,15 @@ public final class PeerEndpoints {
 
     /// The routes of the peer port, except those under `/raft`.
     public static HttpRouter router(Node node) {
+        return router(node, () -> "");
+    }
+
+    /// As above, for a member that may use TLS. See [VersionEndpoint#forPeers].
+    public static HttpRouter router(Node node, Supplier<String> certificateRejection) {
         var pages = new PeerEndpoints(node);
         return new HttpRouter(Map.of(
                 "/version",
-                VersionEndpoint.forPeers(node),
+                VersionEndpoint.forPeers(node, certificateRejection),
                 "/members",
                 pages::members,
                 "/members/hashkv",

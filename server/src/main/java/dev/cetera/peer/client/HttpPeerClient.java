@@ -53,6 +53,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// Another member's text in an error of ours.
     private static final int SHOWN = 256;
 
+    private final ClientTls tls;
     private final PeerHttpClient http;
     private final HashKvClient hashes;
     private final ProgressClient progress;
@@ -76,6 +77,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
             LongSupplier clusterId,
             AddressResolver addressResolver) {
         long electionNanos = TimeUnit.MILLISECONDS.toNanos(electionMillis);
+        this.tls = tls;
         this.http = new PeerHttpClient(eventLoops, tls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver);
         this.requestNanos = BASE_NANOS + 2 * electionNanos;
         this.hashes = new HashKvClient(eventLoops, tls, http, requestNanos, addressResolver);
@@ -109,6 +111,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                         .thenApply(answered -> versions(answered, url, member)));
     }
 
+    @Override
+    public String certificateRejection() {
+        return tls.certificateRejection();
+    }
+
     private static Versions versions(PeerHttpClient.Response answered, String url, Member member) {
         try {
             var object = JsonParser.parseString(answered.text()).getAsJsonObject();
@@ -118,7 +125,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("program")),
                     text(object.get("newest")),
                     text(object.get("ready")),
-                    text(object.get("peersEtcd")));
+                    text(object.get("peersEtcd")),
+                    text(object.get("certificateRejection")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
                     + MemberId.text(member.id()) + " (malformed version response: " + shown(answered) + ")");

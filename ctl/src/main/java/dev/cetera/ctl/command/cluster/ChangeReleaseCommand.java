@@ -115,7 +115,9 @@ final class ChangeReleaseCommand {
         plan.getWarningsList().forEach(warning -> print("Warning: " + warning + "."));
         if (mayLockOutClients(plan)) {
             print("Warning: from 3.4 on, a member with --trusted-ca-file requires a certificate from every client,"
-                    + " and this command has none.");
+                    + (session.target().encryption().certificate() == null
+                            ? " and this command has none."
+                            : " which must be from that CA and valid for client authentication."));
         }
         if (session.flags().is("dry-run")) {
             var next = plan.getStep().isEmpty() ? waitingFor(plan) : plan.getStep();
@@ -127,7 +129,6 @@ final class ChangeReleaseCommand {
         var encryption = session.target().encryption();
         return Feature.TRUSTED_CA_REQUIRES_CERTS.in(target)
                 && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(Releases.named(plan.getClusterVersion()))
-                && encryption.certificate() == null
                 && (encryption.wanted() == Target.TlsMode.UNLESS_HTTP
                         || session.target().endpoints().stream().anyMatch(url -> url.startsWith("https:")));
     }
