@@ -104,6 +104,8 @@ max-learners: 1
 downgrade-check-time: 5000000000
 # Reject membership changes that could cause a loss of quorum.
 strict-reconfig-check: true
+# Refuse to join with an empty data directory under the ID of a member that has run before.
+strict-join-check: false
 # History to keep, always quoted; "0" keeps all. In periodic mode, "24" is hours and "90m" is a duration. In revision mode,
 # "1000" is a number of revisions.
 auto-compaction-retention: "0"

@@ -337,6 +337,12 @@ final class ServerFlags {
                         SERVED,
                         "Reject membership changes that would cause quorum loss."),
                 flag(
+                        "strict-join-check",
+                        BOOL,
+                        "false",
+                        SETTING,
+                        "Refuse to join with an empty data directory under the ID of a member that has run before."),
+                flag(
                         "enable-v2",
                         BOOL,
                         "true",

@@ -15,8 +15,11 @@ import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +48,9 @@ final class ExistingCluster {
                 .filter(member -> member.name().equals(config.name()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("checked: the local name is among them"));
+        if (config.settings().bool("strict-join-check")) {
+            checkNeverStarted(own.id(), view);
+        }
         var version = compatibleVersion(members, own.id());
         if (version == null) {
             throw new StartException("incompatible with current running cluster");
@@ -69,6 +75,17 @@ final class ExistingCluster {
         return releases.isEmpty()
                 ? config.initialRelease()
                 : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
+    }
+
+    /// A member publishes its client URLs at its first start. If it has no data after that, it has forgotten its votes
+    /// and the entries that it acknowledged.
+    private static void checkNeverStarted(long id, ClusterView view) throws StartException {
+        if (view.members().stream()
+                .anyMatch(member -> member.id() == id && !member.clientUrls().isEmpty())) {
+            throw new StartException("member " + MemberId.text(id) + " has already been bootstrapped, but its data"
+                    + " directory is empty; remove the member ('member remove " + MemberId.text(id)
+                    + "') and add it again ('member add')");
+        }
     }
 
     /// Who is there, for a member that was told who it is, and stopped before its log said anything of the others:
@@ -129,17 +146,46 @@ final class ExistingCluster {
         if (names.size() != there.size()) {
             throw unequal(view, "member count is unequal");
         }
-        var matched = new ArrayList<Member>();
-        for (int i = 0; i < names.size(); i++) {
-            var member = there.get(i);
-            var urls = local.urls(names.get(i));
-            var difference = InitialCluster.difference(sorted(member.peerUrls()), urls, around.resolve());
-            if (!difference.isEmpty()) {
-                throw unequal(view, "unmatched member while checking PeerURLs (" + difference + ")");
+        var resolved = new HashMap<String, String>();
+        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, around.resolve());
+        var unmatched = new ArrayList<>(names);
+        var nameById = new HashMap<Long, String>();
+        // Equal texts go first: they need no lookup, and several names may resolve to one address.
+        for (var comparison : List.of(UnaryOperator.<String>identity(), resolve)) {
+            for (var member : there) {
+                if (!nameById.containsKey(member.id())) {
+                    unmatched.stream()
+                            .filter(name -> difference(member, local.urls(name), comparison)
+                                    .isEmpty())
+                            .findFirst()
+                            .ifPresent(name -> nameById.put(member.id(), name));
+                    unmatched.remove(nameById.get(member.id()));
+                }
             }
-            matched.add(Member.of(member.id(), urls, names.get(i)));
+        }
+        var matched = new ArrayList<Member>();
+        for (var member : there) {
+            var name = nameById.get(member.id());
+            if (name == null) {
+                // The texts of etcd 3.4 and later, and of 3.3, which compares the two lists in sorted order.
+                var firstDifference = IntStream.range(0, names.size())
+                        .mapToObj(i -> difference(there.get(i), local.urls(names.get(i)), resolve))
+                        .filter(text -> !text.isEmpty())
+                        .findFirst()
+                        .orElse("");
+                throw unequal(
+                        view,
+                        "PeerURLs: no match found for existing member (" + MemberId.text(member.id()) + ", "
+                                + bracketed(member.peerUrls()) + "), unmatched member while checking PeerURLs ("
+                                + firstDifference + ")");
+            }
+            matched.add(Member.of(member.id(), local.urls(name), name));
         }
         return matched;
+    }
+
+    private static String difference(Member member, List<String> urls, UnaryOperator<String> resolve) {
+        return InitialCluster.difference(sorted(member.peerUrls()), urls, resolve);
     }
 
     private static List<String> sorted(List<String> urls) {

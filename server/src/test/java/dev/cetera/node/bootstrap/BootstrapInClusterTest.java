@@ -176,6 +176,36 @@ class BootstrapInClusterTest {
     }
 
     @Test
+    void membersAreMatchedByAddressEvenIfTheirNamesSortDifferently() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var joins = newcomer(cluster, "a=http://zone:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380");
+            joins.resolve = url -> url.replace("zone", "a");
+            joins.start();
+            cluster.untilLed();
+
+            assertThat(joins.id()).isEqualTo(77);
+        }
+    }
+
+    @Test
+    void theStrictJoinCheckRefusesOnlyAMemberThatHasRunBefore() throws Exception {
+        try (var cluster = InMemoryCluster.started("a", "b", "c")) {
+            var first = newcomer(cluster, THREE + ",d=http://d:2380");
+            first.config = first.config.withSettings(first.config.settings().with("strict-join-check", "true"));
+            first.start();
+            cluster.untilLed();
+            cluster.pass(2_000);
+            first.kill();
+
+            var empty = cluster.add("d", THREE + ",d=http://d:2380");
+            empty.config = first.config;
+            assertThatThrownBy(empty::start)
+                    .isInstanceOf(StartException.class)
+                    .hasMessageStartingWith("member 4d has already been bootstrapped");
+        }
+    }
+
+    @Test
     void nobodyJoinsAClusterThatTheFlagsDoNotDescribe() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var fewer = newcomer(cluster, "a=http://a:2380,b=http://b:2380,d=http://d:2380");

@@ -61,6 +61,7 @@ public final class InMemoryCluster implements AutoCloseable {
         public final String peerUrl;
         public FakeDisk disk = new FakeDisk(1);
         public MemberConfig config;
+        public UnaryOperator<String> resolve = UnaryOperator.identity();
 
         public @Nullable Engine engine;
 
@@ -129,6 +130,7 @@ public final class InMemoryCluster implements AutoCloseable {
                         }
                     },
                     NodeEnvironment.of(time, new Wire(this), peerClient, 1, fatal::add)
+                            .withResolve(resolve)
                             .withWalOptions(walOptions)
                             .withLogLimits(logLimits)
                             .withSizes(sizes)
