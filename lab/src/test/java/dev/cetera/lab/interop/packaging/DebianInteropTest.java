@@ -70,6 +70,11 @@ class DebianInteropTest {
     void theDropInTakesOverTheDirectoryOfEtcdServerAndGivesItBack() throws Exception {
         var sandbox = installed();
         sandbox.run("mount -t tmpfs -o uid=$(id -u etcd),mode=700 empty /var/lib/etcd");
+        // The file names another directory than the unit's ETCD_DATA_DIR.
+        sandbox.run("""
+                echo 'data-dir: /var/lib/etcd/configured' >/etc/etcd.yml
+                echo ETCD_CONFIG_FILE=/etc/etcd.yml >>/etc/default/etcd
+                """);
         var go = start(sandbox, "etcd");
         sandbox.run("etcdctl put first go");
         go.terminate();
@@ -86,6 +91,7 @@ class DebianInteropTest {
         sandbox.run("rm /etc/systemd/system/etcd.service.d/replace-etcd.conf");
         start(sandbox, "etcd");
         assertThat(sandbox.run("etcdctl get second")).isEqualTo("second\ncetera");
+        assertThat(sandbox.run("ls /var/lib/etcd")).isEqualTo("configured");
     }
 
     private Sandbox installed() throws Exception {
