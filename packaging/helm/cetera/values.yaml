@@ -1,7 +1,9 @@
 # The members of the new cluster. Changing it later does not change the membership; see docs/install.md.
 replicaCount: 3
-# "existing" after the first start: a pod with an empty volume then joins the cluster instead of bootstrapping one.
+# "existing" after the first start: a pod with an empty volume then never bootstraps, and joins only after "member add".
 initialClusterState: new
+# Confirms one change of the members' peer URLs. The upgrade that is refused without it prints the value.
+confirmMembers: ""
 # The etcd release that a new cluster presents: "3.3" to "3.7", or latest.
 initialClusterRelease: latest
 clusterDomain: cluster.local

@@ -33,11 +33,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- join "," $members -}}
 {{- end -}}
 
-{{/* Refuses an upgrade that changes the peer URLs while pods would bootstrap: the cluster would lose its quorum, or split. */}}
+{{/*
+Refuses an upgrade that changes the peer URLs, unless it is confirmed: the cluster could lose its quorum, or split.
+The confirmation is a digest of the new URLs, so one that --reuse-values keeps does not allow the next change.
+*/}}
 {{- define "cetera.checkMembership" -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "cetera.name" .) -}}
 {{- $wanted := include "cetera.initialCluster" . -}}
-{{- if and (eq .Values.initialClusterState "new") (ne (dig "metadata" "annotations" "cetera.dev/members" $wanted $live) $wanted) -}}
-{{- fail "replicaCount, clusterDomain and tls.peer determine the members. Change the membership with etcdctl first, then set initialClusterState=existing." -}}
+{{- $changed := ne (dig "metadata" "annotations" "cetera.dev/members" $wanted $live) $wanted -}}
+{{- $confirmation := printf "members-%s" (sha256sum $wanted | trunc 8) -}}
+{{- if and $changed (or (eq .Values.initialClusterState "new") (ne (.Values.confirmMembers | default "") $confirmation)) -}}
+{{- fail (printf "replicaCount, clusterDomain and tls.peer determine the members, which would become %s. Change the membership with etcdctl first, then set initialClusterState=existing,confirmMembers=%s" $wanted $confirmation) -}}
 {{- end -}}
 {{- end -}}

@@ -95,6 +95,9 @@ spec:
                   fieldPath: metadata.name
             - name: ETCD_INITIAL_CLUSTER_RELEASE
               value: {{ .Values.initialClusterRelease | quote }}
+            # A pod that has lost its volume must not vote under its old member ID.
+            - name: ETCD_STRICT_JOIN_CHECK
+              value: "true"
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

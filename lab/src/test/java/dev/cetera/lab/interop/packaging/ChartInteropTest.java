@@ -16,6 +16,7 @@ import dev.cetera.version.Releases;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -91,8 +92,26 @@ class ChartInteropTest {
         var scaled = helm(upgrade + "replicaCount=1");
         assertThat(scaled.exitCode()).isOne();
         assertThat(scaled.log()).contains("Change the membership with etcdctl first");
-        assertThat(helm(upgrade + "replicaCount=4,initialClusterState=existing").result())
-                .contains("REVISION: 3");
+
+        var existing = "upgrade --namespace=strict plain CHART --reuse-values --set=initialClusterState=existing,";
+        for (var change : List.of("clusterDomain=other.local", "tls.peer.secretName=peer")) {
+            assertThat(confirmationFor(existing + change)).isNotEmpty();
+        }
+        var confirmed = "replicaCount=4," + confirmationFor(existing + "replicaCount=4");
+        assertThat(helm(upgrade + confirmed).exitCode())
+                .as("with the state new")
+                .isOne();
+        assertThat(helm(existing + confirmed).result()).contains("REVISION: 3");
+        assertThat(confirmed).as("the kept confirmation").doesNotContain(confirmationFor(existing + "replicaCount=5"));
+    }
+
+    /// Runs an upgrade that must be refused, and returns the setting that the refusal asks for.
+    private String confirmationFor(String upgrade) throws Exception {
+        var refused = helm(upgrade);
+        assertThat(refused.exitCode()).as(upgrade).isOne();
+        var setting = Pattern.compile("confirmMembers=members-\\w+").matcher(refused.log());
+        assertThat(setting.find()).as(refused.log()).isTrue();
+        return setting.group();
     }
 
     private ApiServer apiServer() throws Exception {
@@ -147,6 +166,15 @@ class ChartInteropTest {
                         .lines())
                 .hasSize(3)
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
+
+        // A pod that has lost its volume, with the state that the installation guide sets.
+        members.get(2).terminate();
+        var joining = Yaml.parse(helm("template db CHART --namespace=prod --show-only=templates/statefulset.yaml " + TLS
+                        + ",initialClusterState=existing --set=extraArgs[0]=--data-dir=/var/lib/etcd/empty")
+                .result());
+        var empty = start(pods.get(2), Yaml.at(joining, "spec.template.spec.containers.0"), "db-cetera-2");
+        assertThat(empty.exitCode()).isOne();
+        assertThat(empty.log()).contains("has already been bootstrapped");
     }
 
     /// Does a kubelet's work for one pod.
