@@ -7,6 +7,7 @@ import dev.cetera.client.GetResponse;
 import dev.cetera.client.KeyRange;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.springframework.boot.context.config.ConfigData;
 import org.springframework.boot.context.config.ConfigDataLoader;
@@ -23,6 +24,8 @@ final class CeteraConfigDataLoader implements ConfigDataLoader<CeteraConfigDataR
     /// More keys than this mean a wrong prefix.
     static final int MAX_KEYS = 10_000;
 
+    private static final Pattern LOADING_PROPERTY = Pattern.compile("^spring\\.(config|profiles)\\.");
+
     private final Log log;
 
     CeteraConfigDataLoader(DeferredLogFactory logs) {
@@ -31,7 +34,10 @@ final class CeteraConfigDataLoader implements ConfigDataLoader<CeteraConfigDataR
 
     @Override
     public ConfigData load(ConfigDataLoaderContext context, CeteraConfigDataResource resource) {
-        var response = read(resource);
+        if (resource.connection == null) {
+            return new ConfigData(List.of(resource.target));
+        }
+        var response = read(resource, resource.connection);
         if (response.kvs().isEmpty()) {
             throw new ConfigDataResourceNotFoundException(resource);
         }
@@ -46,15 +52,20 @@ final class CeteraConfigDataLoader implements ConfigDataLoader<CeteraConfigDataR
                 throw new IllegalStateException(resource + " has several keys for the property " + name);
             }
         }
-        return new ConfigData(List.of(new MapPropertySource(resource.toString(), properties)));
+        // Spring interprets these properties only in a source that has them when it is loaded.
+        if (properties.keySet().stream().anyMatch(LOADING_PROPERTY.asPredicate())) {
+            return new ConfigData(List.of(new MapPropertySource(resource + " (after profiles)", properties)));
+        }
+        resource.target.getSource().putAll(properties);
+        return ConfigData.EMPTY;
     }
 
-    private GetResponse read(CeteraConfigDataResource resource) {
+    private GetResponse read(CeteraConfigDataResource resource, CeteraProperties connection) {
         // The dial timeout bounds the wait for a connection even if requests have no deadline.
-        try (var client = resource.connection.toBuilder().waitUntilConnected().connect()) {
+        try (var client = connection.toBuilder().waitUntilConnected().connect()) {
             return client.kv().get(KeyRange.prefix(resource.prefix), GetOption.DEFAULTS.withLimit(MAX_KEYS));
         } catch (EtcdException e) {
-            var message = "cannot read " + resource + " from " + resource.connection.endpoints() + ": " + e.text();
+            var message = "cannot read " + resource + " from " + connection.endpoints() + ": " + e.text();
             if (resource.optional && (e instanceof DeadlineException || e.mayPass())) {
                 log.warn(message + "; skipping this optional import");
                 throw new ConfigDataResourceNotFoundException(resource, e);

@@ -59,6 +59,43 @@ class ConfigImportTest {
     }
 
     @Test
+    void theLaterImportWinsWhateverItsKind() throws IOException {
+        kv.put("/app/from", "etcd");
+        kv.put("/app/only", "etcd");
+        var file = "file:" + Files.writeString(directory.resolve("local.properties"), "from=file");
+
+        var fileLast = load("spring.config.import=cetera:/app/," + file);
+        var fileFirst = load("spring.config.import=" + file + ",cetera:/app/");
+
+        assertThat(fileLast.getProperty("from")).isEqualTo("file");
+        assertThat(fileLast.getProperty("only")).isEqualTo("etcd");
+        assertThat(fileFirst.getProperty("from")).isEqualTo("etcd");
+    }
+
+    @Test
+    void aPrefixThatIsImportedTwiceHasTheHigherRank() throws IOException {
+        kv.put("/app/from", "etcd");
+        var file = Files.writeString(
+                directory.resolve("local.properties"), "from=file\nspring.config.import=cetera:/app/");
+
+        assertThat(load("spring.config.import=cetera:/app/,file:" + file).getProperty("from"))
+                .isEqualTo("etcd");
+    }
+
+    @Test
+    void aPrefixMayImportAnother() throws IOException {
+        kv.put("/app/spring/config/import", "cetera:/more/");
+        kv.put("/app/from", "app");
+        kv.put("/app/only", "app");
+        kv.put("/more/from", "more");
+
+        var environment = load("spring.config.import=cetera:/app/");
+
+        assertThat(environment.getProperty("from")).isEqualTo("more");
+        assertThat(environment.getProperty("only")).isEqualTo("app");
+    }
+
+    @Test
     void aProfileSelectsTheCluster() throws IOException {
         try (var production = CeteraCluster.builder().start()) {
             kv.put("/app/from", "development");
