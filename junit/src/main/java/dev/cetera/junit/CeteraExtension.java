@@ -63,6 +63,12 @@ final class CeteraExtension implements ParameterResolver {
             annotated = annotated.getParent().orElseThrow();
             found = AnnotationSupport.findAnnotation(annotated.getElement(), CeteraTest.class);
         }
+        // Each invocation of a parameterized class or a repeated test has a context with the element of its template.
+        var element = annotated.getElement();
+        annotated = annotated
+                .getParent()
+                .filter(parent -> parent.getElement().equals(element))
+                .orElse(annotated);
         var settings = found.get();
         if (!settings.shared() && context.getTestMethod().isEmpty()) {
             throw new ParameterResolutionException(

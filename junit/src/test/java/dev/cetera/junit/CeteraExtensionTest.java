@@ -9,11 +9,16 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
@@ -109,6 +114,49 @@ class CeteraExtensionTest {
     @Test
     void aSharedClusterLastsForItsClass() {
         assertThat(failuresOf(InheritsShared.class)).isEmpty();
+
+        assertThat(SEEN).hasSize(3);
+        assertThat(Set.copyOf(SEEN)).singleElement().satisfies(CeteraExtensionTest::isRemoved);
+    }
+
+    @CeteraTest(shared = true)
+    @ParameterizedClass
+    @ValueSource(strings = {"first", "second"})
+    static class SharedParameterized {
+        @Parameter
+        String key = "";
+
+        @BeforeAll
+        static void prepare(CeteraCluster cluster) {
+            SEEN.add(cluster);
+        }
+
+        @Test
+        void writes(CeteraCluster cluster) {
+            cluster.client().kv().put(key, "written");
+            SEEN.add(cluster);
+        }
+
+        @AfterAll
+        static void seesEveryInvocation(Client client) {
+            assertThat(client.kv().get("first").count()
+                            + client.kv().get("second").count())
+                    .isEqualTo(2);
+        }
+    }
+
+    static class SharedRepeated {
+        @RepeatedTest(3)
+        @CeteraTest(shared = true)
+        void repeated(CeteraCluster cluster) {
+            SEEN.add(cluster);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {SharedParameterized.class, SharedRepeated.class})
+    void aSharedClusterLastsForAllInvocations(Class<?> tests) {
+        assertThat(failuresOf(tests)).isEmpty();
 
         assertThat(SEEN).hasSize(3);
         assertThat(Set.copyOf(SEEN)).singleElement().satisfies(CeteraExtensionTest::isRemoved);
