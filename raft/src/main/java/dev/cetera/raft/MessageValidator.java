@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Validation precedes any state change, so a message is accepted entirely or not at all. etcd stops when a peer
 /// contradicts its state; this member drops the message and continues. A member that lost acknowledged entries rejects
-/// the heartbeats that assume them and campaigns, which makes the others elect a leader that probes its log again.
+/// the heartbeats that assume them, which lets the caller detect the loss.
 ///
 /// A sender outside the configuration is not an error: a lagging member may not know its leader yet.
 final class MessageValidator {

@@ -3,6 +3,7 @@ package dev.cetera.raft;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /// What must hold whatever happens. Knows the whole history, as no member does; any breach is an
 /// [AssertionError]. Confined to the test's thread.
@@ -20,7 +21,10 @@ final class Checker {
     private final Map<Long, Long> leaders = new HashMap<>();
     private final Map<Place, Content> written = new HashMap<>();
     private final Map<Ballot, Long> votes = new HashMap<>();
+    private final Map<Ballot, Long> acknowledged = new HashMap<>();
     private final Map<Long, Long> committedTerms = new HashMap<>();
+    private final Map<Long, Long> committers = new HashMap<>();
+    private final TreeMap<Long, Long> committedByTerm = new TreeMap<>();
     private final Map<Long, Entry> applied = new HashMap<>();
     private final Map<Long, Long> digests = new HashMap<>();
     private final Map<Question, Long> questions = new HashMap<>();
@@ -72,6 +76,24 @@ final class Checker {
         return committed;
     }
 
+    /// Whether a configuration change was ever written at this place.
+    boolean isChange(long term, long index) {
+        var content = written.get(new Place(term, index));
+        return content != null && content.entry().type() != EntryType.NORMAL;
+    }
+
+    boolean wasCommittedBy(FakeMember member, long index) {
+        return committers.getOrDefault(index, 0L) == member.id;
+    }
+
+    boolean hasVotedFor(long voter, long term, long candidate) {
+        return votes.getOrDefault(new Ballot(voter, term), 0L) == candidate;
+    }
+
+    boolean hasAcknowledged(long member, long term, long index) {
+        return acknowledged.getOrDefault(new Ballot(member, term), 0L) >= index;
+    }
+
     private static void require(boolean holds, String what) {
         if (!holds) {
             throw new AssertionError(what);
@@ -82,6 +104,9 @@ final class Checker {
     void sent(Message message) {
         if (trust == Trust.NONE) {
             return;
+        }
+        if (message instanceof Message.AppendAccepted reply) {
+            acknowledged.merge(new Ballot(reply.from(), reply.term()), reply.index(), Math::max);
         }
         if (message instanceof Message.VoteReply(long to, long from, long term, var voteKind, boolean granted)
                 && granted
@@ -127,15 +152,18 @@ final class Checker {
         checkCommitted(member, status);
     }
 
-    /// One leader per term, it has all that was ever committed, and its log only grows.
+    /// One leader per term, it has all that earlier terms committed, and its log only grows.
     private void leads(FakeMember member, Status status) {
         Long last = leadersLast.put(status.term(), status.lastIndex());
         require(last == null || last <= status.lastIndex(), "leader " + member.id + " shortens its log");
         Long other = leaders.putIfAbsent(status.term(), member.id);
         require(other == null || other == member.id, member.id + " and " + other + " lead term " + status.term());
         if (other == null) {
-            require(status.lastIndex() >= committed, "leader " + member.id + " lacks committed entries");
-            for (long index = member.raft().firstIndex(); index <= committed; index++) {
+            // Delayed votes can elect a leader after a later term has committed more.
+            long required =
+                    committedByTerm.headMap(status.term()).values().stream().reduce(0L, Math::max);
+            require(status.lastIndex() >= required, "leader " + member.id + " lacks committed entries");
+            for (long index = member.raft().firstIndex(); index <= required; index++) {
                 sameAsCommitted(member, index);
             }
         }
@@ -145,6 +173,7 @@ final class Checker {
     private void commits(FakeMember member, Status status) {
         for (long index = committed + 1; index <= status.commit(); index++) {
             committedTerms.put(index, member.raft().termAt(index));
+            committers.put(index, member.id);
         }
         long last = status.commit();
         long term = member.raft().termAt(last);
@@ -154,6 +183,7 @@ final class Checker {
         joint += conf.votersOutgoing().isEmpty() ? 0 : 1;
         pairs += conf.voters().size() == 2 ? 1 : 0;
         committed = last;
+        committedByTerm.put(status.term(), last);
     }
 
     private void requireQuorum(long index, long term, List<Long> voters) {

@@ -38,6 +38,21 @@ final class FakeCluster {
 
     Fate fate = message -> message;
 
+    /// Sees each message that a member sends, and carries out deliveries and applies.
+    interface Observer {
+        default void sent(FakeMember member, Message message) {}
+
+        default void deliver(FakeMember member, Message message) {
+            member.raft().step(message);
+        }
+
+        default void apply(FakeMember member) {
+            member.applyOne();
+        }
+    }
+
+    Observer observer = new Observer() {};
+
     FakeCluster() {
         this(Checker.Trust.FULL);
     }
@@ -113,7 +128,7 @@ final class FakeCluster {
         var arrived = cut.test(message.from(), message.to()) ? null : fate.of(message);
         boolean arrives = arrived != null && to != null && to.isUp();
         if (arrived != null && to != null && to.isUp()) {
-            to.raft().step(arrived);
+            observer.deliver(to, arrived);
             touched(to);
         }
         reportSnapshot(message, arrives);
@@ -146,7 +161,7 @@ final class FakeCluster {
                     member.work();
                 }
                 while (member.hasWork()) {
-                    member.applyOne();
+                    observer.apply(member);
                     member.work();
                 }
             }

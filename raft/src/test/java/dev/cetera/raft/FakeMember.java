@@ -66,6 +66,10 @@ final class FakeMember {
         return Objects.requireNonNull(raft);
     }
 
+    RaftConfig config() {
+        return config;
+    }
+
     // ---- life ----
 
     /// Everything that was not written is gone. Of the outstanding writes the first `kept` made it to the
@@ -144,6 +148,7 @@ final class FakeMember {
     }
 
     private void send(Message message) {
+        cluster.observer.sent(this, message);
         if (message instanceof Message.InstallSnapshot install) {
             var meta = new SnapshotMeta(applied, raft().termAt(applied), raft().confState());
             cluster.send(
@@ -201,6 +206,11 @@ final class FakeMember {
         return !work.isEmpty();
     }
 
+    boolean hasChangeToApply() {
+        return work.stream()
+                .anyMatch(each -> each instanceof Work.Apply(var entry) && entry.type() != EntryType.NORMAL);
+    }
+
     void applyOne() {
         switch (work.removeFirst()) {
             case Work.Apply(var entry) -> {
@@ -243,7 +253,8 @@ final class FakeMember {
 
     /// Takes a snapshot of the state and forgets the log except for `keep` entries.
     void compact(long keep) {
-        if (applied > snapshot.meta().index() && work.isEmpty() && outstanding.isEmpty()) {
+        boolean installing = applied < raft().firstIndex() - 1;
+        if (applied > snapshot.meta().index() && work.isEmpty() && outstanding.isEmpty() && !installing) {
             var meta = new SnapshotMeta(applied, raft().termAt(applied), raft().confState());
             snapshot = new Snapshot(meta, encode(digest));
             entries.removeIf(entry -> entry.index() <= applied);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -17,10 +18,19 @@ final class SimulationTest {
     private static final int SEEDS = 2000;
     private static final int STEPS = 1500;
 
+    /// The seeds from [#SEEDS] on run small clusters under constant changes of membership and leadership.
+    private static final int CHURN_SEEDS = 600;
+
     private final FakeCluster cluster = new FakeCluster();
+    private final OwnRules rules = new OwnRules(cluster);
+
+    /// The member whose disk completes no write, 0 for none.
+    private long stalled;
+
     private int proposals;
     private long requests;
 
+    private boolean churn;
     private boolean removedLeave;
     private final List<Message> old = new ArrayList<>();
     private final Set<Long> removed = new HashSet<>();
@@ -28,8 +38,10 @@ final class SimulationTest {
 
     private static SimulationTest run(long seed, FakeMember.Sabotage sabotage) {
         var simulation = new SimulationTest();
+        simulation.cluster.observer = simulation.rules;
         var random = new Random(seed);
-        int founders = 1 + random.nextInt(5);
+        simulation.churn = seed >= SEEDS;
+        int founders = 1 + random.nextInt(simulation.churn ? 3 : 5);
         simulation.removedLeave = random.nextBoolean();
         var ids = new long[founders];
         for (int i = 0; i < founders; i++) {
@@ -39,7 +51,7 @@ final class SimulationTest {
             var config = RaftConfig.defaults(id, random.nextLong())
                     .withTicks(4, 1)
                     .withPreVote(seed % 2 == 0)
-                    .withCheckQuorum(seed % 3 != 0)
+                    .withCheckQuorum(seed % 3 != 0 || simulation.churn)
                     .withLimits(1 + random.nextInt(200), 1 + random.nextInt(4), 1 + random.nextInt(500));
             if (id <= founders) {
                 simulation.cluster.add(config, ids);
@@ -55,7 +67,11 @@ final class SimulationTest {
             simulation.cluster.settle();
         }
         for (int step = 0; step < STEPS; step++) {
-            simulation.step(random);
+            if (simulation.churn && random.nextInt(6) == 0) {
+                simulation.churn(random);
+            } else {
+                simulation.step(random);
+            }
         }
         return simulation;
     }
@@ -75,15 +91,15 @@ final class SimulationTest {
         if (dice < 620) {
             // Now and then a member is left alone for so long that it campaigns.
             for (int n = random.nextInt(20) == 0 ? 8 : 1; n > 0; n--) {
-                member.raft().tick();
+                rules.tick(member);
             }
         } else if (dice < 780) {
-            for (int n = random.nextInt(3); n >= 0 && !member.outstanding.isEmpty(); n--) {
+            for (int n = random.nextInt(3); n >= 0 && !member.outstanding.isEmpty() && member.id != stalled; n--) {
                 member.persistOne();
             }
         } else if (dice < 880) {
             for (int n = random.nextInt(4); n >= 0 && member.hasWork(); n--) {
-                member.applyOne();
+                rules.apply(member);
             }
             leave(member);
             if (!member.isUp()) {
@@ -96,6 +112,79 @@ final class SimulationTest {
         if (random.nextInt(5) != 0) {
             member.work();
         }
+    }
+
+    /// Takes one of the steps on which the [OwnRules] depend.
+    private void churn(Random random) {
+        var member = cluster.member(1 + random.nextInt(4));
+        if (!member.isUp()) {
+            if (!gone.contains(member.id)) {
+                restart(member, random);
+            }
+            return;
+        }
+        var leader = leaderOr(member, random);
+        switch (random.nextInt(16)) {
+            case 0, 1, 2, 3 -> reconfigure(random, leader);
+            case 4 -> leader.raft().transferLeader(member.id);
+            case 5 -> rules.stepAside(leader);
+            case 6 -> leader.raft().propose(new byte[] {'c'});
+            case 7 -> {
+                cluster.checker.asked(member, ++requests);
+                member.raft().readIndex(requests);
+            }
+            case 8 -> leader.compact(0);
+            case 9, 10 -> {
+                // Entries reach the disk without the term and the commit index that came with them.
+                var torn = cluster.up().stream()
+                        .filter(SimulationTest::isWorthTearing)
+                        .findFirst();
+                torn.ifPresent(each -> {
+                    each.crash(0, Integer.MAX_VALUE);
+                    restart(each, random);
+                });
+            }
+            case 11 -> {
+                cluster.cut = (from, to) -> false;
+                cluster.settle();
+            }
+            default -> {
+                // One member runs ahead of the others.
+                var fast = random.nextBoolean() ? leader : member;
+                fast.persistAll();
+                fast.work();
+                boolean changes = fast.hasChangeToApply();
+                while (fast.hasWork()) {
+                    rules.apply(fast);
+                }
+                if (changes && random.nextBoolean()) {
+                    // It crashes before the others hear of the commit.
+                    for (int i = cluster.inFlight.size() - 1; i >= 0; i--) {
+                        if (cluster.inFlight.get(i).from() == fast.id) {
+                            cluster.lose(i);
+                        }
+                    }
+                    fast.crash(random.nextInt(3), 0);
+                    restart(fast, random);
+                }
+            }
+        }
+        for (var each : List.of(leader, member)) {
+            cluster.touched(each);
+            each.work();
+        }
+    }
+
+    /// Whether the member's next write has entries that imply a newer term or commit index than its disk has.
+    private static boolean isWorthTearing(FakeMember member) {
+        var write = member.outstanding.peekFirst();
+        if (write == null) {
+            return false;
+        }
+        boolean commits = write.hardState().commit() > member.hardState.commit();
+        return write.entries().stream()
+                .anyMatch(entry ->
+                        entry.term() > member.hardState.term() || (commits && entry.type() != EntryType.NORMAL));
     }
 
     private FakeMember leaderOr(FakeMember member, Random random) {
@@ -157,6 +246,8 @@ final class SimulationTest {
             cluster.checker.asked(asked, ++requests);
             asked.raft().readIndex(requests);
             asked.work();
+        } else if (dice < 962) {
+            rules.stepAside(member);
         } else if (dice < 965) {
             raft.transferLeader(1 + random.nextInt(6));
         } else if (dice < 970) {
@@ -173,8 +264,8 @@ final class SimulationTest {
     }
 
     private void reconfigure(Random random, FakeMember member) {
-        if (removedLeave && member.raft().status().role() != Role.LEADER) {
-            // It might arrive when the member that it adds has left.
+        if ((removedLeave || churn) && member.raft().status().role() != Role.LEADER) {
+            // It might arrive when the member that it adds has left, or the one that it removes is the last voter.
             return;
         }
         if (random.nextInt(3) == 0) {
@@ -195,9 +286,9 @@ final class SimulationTest {
         }
     }
 
-    private static String change(Random random) {
+    private String change(Random random) {
         var types = ConfChange.Type.values();
-        var encoded = FakeMember.encode(types[random.nextInt(types.length)], 1 + random.nextInt(6));
+        var encoded = FakeMember.encode(types[random.nextInt(types.length)], 1 + random.nextInt(churn ? 4 : 6));
         return new String(encoded, StandardCharsets.UTF_8);
     }
 
@@ -215,16 +306,25 @@ final class SimulationTest {
         if (removedLeave
                 && member.isUp()
                 && member.removed
-                && member.raft().status().role() != Role.LEADER) {
+                && member.raft().status().role() != Role.LEADER
+                && !isStillNeeded(member)) {
             member.crash(0, 0);
             gone.add(member.id);
         }
     }
 
+    /// A leader that has committed its own removal may be the only member that knows of the commit. If it leaves
+    /// then, the other one of two voters is without a quorum, as in etcd.
+    private boolean isStillNeeded(FakeMember removedMember) {
+        return cluster.checker.wasCommittedBy(removedMember, removedMember.applied)
+                && removedMember.raft().confState().voters().stream()
+                        .noneMatch(id -> cluster.member(id).hardState.commit() >= removedMember.applied);
+    }
+
     private void trouble(Random random) {
         var all = List.copyOf(cluster.members());
         var member = all.get(random.nextInt(all.size()));
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(11)) {
             case 0, 1 -> {
                 if (member.isUp()) {
                     member.crash(random.nextInt(3), member.tornEntries(random));
@@ -240,7 +340,11 @@ final class SimulationTest {
                 long id = leader == null ? 1 : leader.id;
                 cluster.cut = (from, to) -> from == id || to == id;
             }
-            case 4, 5 -> cluster.cut = (from, to) -> false;
+            case 4, 5 -> {
+                cluster.cut = (from, to) -> false;
+                stalled = 0;
+            }
+            case 6 -> stalled = leaderOr(member, random).id;
             default -> {
                 if (!member.isUp() && !gone.contains(member.id)) {
                     restart(member, random);
@@ -249,9 +353,10 @@ final class SimulationTest {
         }
     }
 
-    private static void restart(FakeMember member, Random random) {
+    private void restart(FakeMember member, Random random) {
         var states = FakeMember.StateAfterCrash.values();
         member.restart(states[random.nextInt(2)], random.nextLong());
+        rules.restarted(member);
     }
 
     /// When the troubles are over there is a leader again, and what is proposed is applied by all who belong
@@ -292,11 +397,13 @@ final class SimulationTest {
     @Test
     void clustersKeepTheirPromisesUnderAnyTrouble() {
         var tally = Checker.Tally.NONE;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        var reached = new EnumMap<OwnRules.Rule, Integer>(OwnRules.Rule.class);
+        for (long seed = 0; seed < SEEDS + CHURN_SEEDS; seed++) {
             try {
                 var simulation = run(seed, FakeMember.Sabotage.NONE);
                 tally = tally.plus(simulation.cluster.checker.tally());
                 simulation.recover(seed);
+                simulation.rules.counts.forEach((rule, count) -> reached.merge(rule, count, Integer::sum));
             } catch (AssertionError | RuntimeException failure) {
                 throw new AssertionError("seed " + seed + ": " + failure.getMessage(), failure);
             }
@@ -309,6 +416,9 @@ final class SimulationTest {
         assertThat(tally.overwritten()).isGreaterThan(SEEDS / 100);
         assertThat(tally.joint()).isGreaterThan(SEEDS / 10);
         assertThat(tally.pairs()).isGreaterThan(SEEDS / 10);
+        assertThat(reached).containsOnlyKeys(OwnRules.Rule.values());
+        reached.forEach((rule, count) ->
+                assertThat(count).as("times that %s took effect", rule).isGreaterThanOrEqualTo(5));
     }
 
     @Test

@@ -176,9 +176,11 @@ final class Invariants implements LogView.Listener {
         if (!stands) {
             return; // it has waited for the disk, and its sender follows somebody by now
         }
+        // A learner that does not know of its promotion campaigns when it refuses its vote to a shorter log.
         ReferenceLog.check(
-                !host.engine().membership().isLearner(status.id()),
-                () -> host + " is a learner, and stands for election in term " + request.term());
+                !host.engine().membership().isLearner(status.id())
+                        || !referenceLog.learners().contains(status.id()),
+                () -> host + " is a learner that was not promoted, and stands for election in term " + request.term());
         long known = Math.min(status.commit(), referenceLog.lastIndex());
         for (long index = host.engine().appliedIndex() + 1; index <= known; index++) {
             checkApplied(host, referenceLog.entry(index), "stands for election in term " + request.term());
