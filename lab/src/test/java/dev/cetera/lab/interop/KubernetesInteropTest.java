@@ -2,6 +2,8 @@ package dev.cetera.lab.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import dev.cetera.lab.cluster.ApiServer;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.ClusterTls;
@@ -10,8 +12,11 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
 import dev.cetera.tls.TestAuthority;
 import dev.cetera.tls.TestAuthority.Wish;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -80,6 +85,63 @@ class KubernetesInteropTest {
                 .filteredOn(line -> !line.contains("use of closed network connection"))
                 .filteredOn(line -> !line.contains("Skipping API"))
                 .noneMatch(line -> line.matches("(?i).*(etcd|storage|cacher|grpc|RequestWatchProgress).*"));
+    }
+
+    @Test
+    void itKeepsWorkingWhileEachMemberOfAMixedClusterIsRestarted() throws Exception {
+        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
+        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var cluster = evidence.closing(
+                Cluster.encrypted(tls, evidence.directory(), 3, "--watch-progress-notify-interval=5s"));
+        var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
+        cluster.start(List.of(Program.etcd("3.7"), cetera, Program.etcd("3.7")));
+        var endpoints = cluster.members().stream().map(Member::endpoint).collect(Collectors.joining(","));
+        var api = evidence.closing(new ApiServer(evidence.directory(), tls, endpoints));
+        api.awaitReady();
+        var created = new ArrayList<String>();
+        createNext(cluster, api, created);
+
+        try (var events = api.watch(CONFIG_MAPS + "?watch=1&timeoutSeconds=180")) {
+            // The first member comes back as Cetera and later as Go, so each kind is the majority for a while.
+            var successors = List.of(cetera, cetera, Program.etcd("3.7"), Program.etcd("3.7"));
+            for (int i = 0; i < successors.size(); i++) {
+                var member = cluster.member(i % 3);
+                cluster.moveLeader(member);
+                if (i == 1) {
+                    member.kill();
+                } else {
+                    member.terminate();
+                }
+                createNext(cluster, api, created);
+                member.start(successors.get(i));
+                createNext(cluster, api, created);
+            }
+
+            assertThat(events.limit(created.size())
+                            .map(line -> JsonParser.parseString(line).getAsJsonObject()))
+                    .as("the events of one watch")
+                    .allMatch(event -> event.get("type").getAsString().equals("ADDED"))
+                    .map(event -> name(event.get("object")))
+                    .containsExactlyElementsOf(created);
+        }
+        var listed =
+                JsonParser.parseString(api.get(CONFIG_MAPS)).getAsJsonObject().getAsJsonArray("items");
+        assertThat(listed).map(KubernetesInteropTest::name).containsExactlyInAnyOrderElementsOf(created);
+        api.awaitReady();
+        api.close();
+        assertThat(cluster.awaitSame().history()).as("HashKV").isPresent();
+    }
+
+    /// Creates one more object. A request that a leader change interrupts fails, and may still have taken effect.
+    private static void createNext(Cluster cluster, ApiServer api, List<String> created) {
+        var name = "object-" + created.size();
+        cluster.eventually(name + " is created", () -> Set.of(201, 409).contains(create(api, name)));
+        created.add(name);
+    }
+
+    private static String name(JsonElement object) {
+        return object.getAsJsonObject().getAsJsonObject("metadata").get("name").getAsString();
     }
 
     private static int create(ApiServer api, String name) throws Exception {
