@@ -37,8 +37,7 @@ final class NameConstraints {
     }
 
     boolean isEmpty() {
-        return permitted.stream().noneMatch(NameConstraints::isSupported)
-                && excluded.stream().noneMatch(NameConstraints::isSupported);
+        return permitted.isEmpty() && excluded.isEmpty();
     }
 
     private static boolean isSupported(Der constraint) {
