@@ -297,7 +297,7 @@ final class PeerPortTest {
         try (var early = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT)) {
             assertThat(early.raw(get("/version", "Connection: close")))
                     .startsWith("HTTP/1.1 200 OK")
-                    .endsWith("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"not_decided\"}");
+                    .endsWith("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"not_decided\",\"program\":\"cetera\"}");
             assertThat(early.raw(get("/members", "Connection: close")))
                     .startsWith("HTTP/1.1 503 Service Unavailable")
                     .doesNotContainIgnoringCase("x-etcd-cluster-id");
@@ -315,7 +315,7 @@ final class PeerPortTest {
                     .build();
             var hash = MaintenanceGrpc.newFutureStub(channel).hashKV(HashKVRequest.getDefaultInstance());
             waiting.getOutputStream().write(get("/members", "Connection: close").getBytes(StandardCharsets.US_ASCII));
-            assertThat(early.raw(get("/version", "Connection: close"))).endsWith("\"not_decided\"}");
+            assertThat(early.raw(get("/version", "Connection: close"))).contains("\"not_decided\"");
             assertThat(waiting.getInputStream().available()).isZero();
             assertThat(hash.isDone()).isFalse();
             early.serve();

@@ -187,7 +187,7 @@ public final class AuthSnapshot {
     private static boolean permitsInverted(List<Permission> permissions, byte[] key, byte[] end, ApplyRules rules) {
         boolean newer = new PermissionTree(permissions, true).permitsInverted(key, end);
         boolean older = new PermissionTree(permissions, false).permitsInverted(key, end);
-        return newer == older || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS) ? newer : older;
+        return (newer == older || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS)) ? newer : older;
     }
 
     private Keys granted(User user, AuthInfo who) {

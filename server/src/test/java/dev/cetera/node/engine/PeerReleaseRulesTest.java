@@ -12,6 +12,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.node.engine.InMemoryCluster.One;
 import dev.cetera.version.Version;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +34,8 @@ class PeerReleaseRulesTest {
     }
 
     private static int permissions(One one) {
-        return one.engine().machine().accounts().permissionsOf("role").size();
+        return Objects.requireNonNull(one.engine().machine().accounts().permissionsOf("role"))
+                .size();
     }
 
     /// Makes `one` report an etcd release from its next connection on.
