@@ -116,7 +116,6 @@ class V2BackupInteropTest {
             assertThat(lines.process(etcdctl, V2, Line.of(backup(source, restored)))
                             .code())
                     .isZero();
-            source.close();
             restored.start(program("etcd"), "--force-new-cluster");
             assertThat(ctl(restored, "get /last")).isEqualTo("acknowledged\n");
         }
