@@ -2,6 +2,7 @@ package dev.cetera.lab;
 
 import dev.cetera.lab.campaign.CampaignCommand;
 import dev.cetera.lab.compare.CompareCommand;
+import dev.cetera.lab.differential.DifferentialCommand;
 import dev.cetera.lab.fuzz.FuzzCommand;
 import dev.cetera.lab.load.BackupLag;
 import dev.cetera.lab.load.Bench;
@@ -27,6 +28,7 @@ import picocli.CommandLine.Command;
             Bench.class,
             CampaignCommand.class,
             CompareCommand.class,
+            DifferentialCommand.class,
             Footprint.class,
             FuzzCommand.class,
             Idle.class,

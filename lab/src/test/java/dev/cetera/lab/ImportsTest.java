@@ -38,7 +38,7 @@ class ImportsTest {
             proxy.tcp proxy.grpc.call proxy.grpc.watch proxy.grpc proxy.v2
             training embed
             lab.history lab.model lab.check lab.workload lab.proxy lab.cluster lab.sim lab.campaign lab.fuzz
-            lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab
+            lab.stats lab.load lab.compare lab.micro lab.mutation lab.upgrade lab.differential lab
             """.strip().split("\\s+", -1));
 
     /// Imports that the order would allow, but that would join parts which are meant to be independent: a pattern of

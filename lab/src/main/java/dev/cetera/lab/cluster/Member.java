@@ -176,6 +176,13 @@ public final class Member implements AutoCloseable {
         bootstrap = List.of();
     }
 
+    /// Frees the ports before the first start, so that connections are refused as by any member that is down.
+    public void releasePorts() throws IOException {
+        for (ServerSocket port : held) {
+            port.close();
+        }
+    }
+
     /// Starts `program` and returns when the member answers that it is healthy.
     public Member start(Program program, String... moreFlags) throws IOException, InterruptedException {
         launch(program, moreFlags);
@@ -210,9 +217,7 @@ public final class Member implements AutoCloseable {
             hooked = true;
             Runtime.getRuntime().addShutdownHook(new Thread(this::close, "end " + name));
         }
-        for (ServerSocket port : held) {
-            port.close();
-        }
+        releasePorts();
         Process started;
         synchronized (this) { // the shutdown hook comes before or after, and then finds the process
             if (closed) {

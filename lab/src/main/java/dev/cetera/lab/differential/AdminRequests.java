@@ -1,0 +1,119 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.cetera.api.etcdserverpb.HashKVRequest;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
+import java.util.List;
+
+/// Generates requests of the Cluster and Maintenance services. [Topology] rejects the membership changes among them
+/// that would succeed. Not thread-safe.
+final class AdminRequests {
+    private final Values values;
+
+    AdminRequests(Values values) {
+        this.values = values;
+    }
+
+    static Request alarm(AlarmAction action, AlarmType type, long member) {
+        return new Request(
+                "Alarm",
+                AlarmRequest.newBuilder()
+                        .setAction(action)
+                        .setAlarm(type)
+                        .setMemberID(member)
+                        .build());
+    }
+
+    static Request add(String url, boolean learner) {
+        return new Request(
+                "MemberAdd",
+                MemberAddRequest.newBuilder()
+                        .addPeerURLs(url)
+                        .setIsLearner(learner)
+                        .build());
+    }
+
+    static Request promote(long member) {
+        return new Request(
+                "MemberPromote", MemberPromoteRequest.newBuilder().setID(member).build());
+    }
+
+    static Request remove(long member) {
+        return new Request(
+                "MemberRemove", MemberRemoveRequest.newBuilder().setID(member).build());
+    }
+
+    static Request moveLeader(long member) {
+        return new Request(
+                "MoveLeader", MoveLeaderRequest.newBuilder().setTargetID(member).build());
+    }
+
+    static Request downgrade(DowngradeAction action, String version) {
+        return new Request(
+                "Downgrade",
+                DowngradeRequest.newBuilder()
+                        .setAction(action)
+                        .setVersion(version)
+                        .build());
+    }
+
+    Request next() {
+        return switch (values.below(16)) {
+            case 0, 1 -> values.percent(10) ? Request.empty("MemberAdd") : add(url(), values.percent(50));
+            case 2 -> remove(member());
+            case 3 -> promote(member());
+            case 4, 5 -> update();
+            case 6 ->
+                new Request(
+                        "MemberList",
+                        MemberListRequest.newBuilder()
+                                .setLinearizable(values.percent(50))
+                                .build());
+            case 7 -> moveLeader(member());
+            case 8, 9 ->
+                new Request(
+                        "HashKV",
+                        HashKVRequest.newBuilder()
+                                .setRevision(values.revision())
+                                .build());
+            case 10 -> alarm(AlarmAction.GET, AlarmType.forNumber(values.below(3)), member());
+            case 11 ->
+                values.percent(25)
+                        ? alarm(AlarmAction.ACTIVATE, AlarmType.NONE, member())
+                        : alarm(AlarmAction.DEACTIVATE, AlarmType.forNumber(values.below(3)), member());
+            case 12 ->
+                downgrade(
+                        values.percent(75) ? DowngradeAction.VALIDATE : DowngradeAction.CANCEL,
+                        values.oneOf(List.of("3.4", "3.5", "3.6", "3.5.9", "3.6.0", "3.7", "4", "", "x")));
+            default -> Request.empty(values.oneOf(List.of("Status", "Status", "Defragment", "Hash", "Snapshot")));
+        };
+    }
+
+    private Request update() {
+        int member = values.between(1, 4);
+        String url = values.percent(60) ? Placeholders.peerUrl(member) : url();
+        return new Request(
+                "MemberUpdate",
+                MemberUpdateRequest.newBuilder()
+                        .setID(values.percent(80) ? member : member())
+                        .addPeerURLs(url)
+                        .build());
+    }
+
+    private String url() {
+        return values.percent(25) ? values.oneOf(Placeholders.INVALID_URLS) : Placeholders.peerUrl(values.between(1, 5));
+    }
+
+    private long member() {
+        return values.percent(25) ? values.oneOf(List.of(0L, 99L, -1L)) : values.between(1, 4);
+    }
+}

@@ -1,0 +1,248 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.AlarmResponse;
+import dev.cetera.api.etcdserverpb.AuthenticateRequest;
+import dev.cetera.api.etcdserverpb.AuthenticateResponse;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantResponse;
+import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import dev.cetera.lab.differential.Finding.Kind;
+import dev.cetera.lab.differential.Step.Call;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Sends each call to the mixed cluster and then to the all-Go cluster, and compares the outcomes.
+///
+/// Confined to the thread of its [Replay].
+final class CallComparison {
+    /// Members drop a simple token that is unused for five minutes.
+    private static final Duration TOKEN_LIFETIME = Duration.ofMinutes(3);
+
+    /// A shorter lease could expire during a history.
+    private static final long LONG_TTL = 3600;
+
+    private record Tokens(@Nullable String mixed, @Nullable String reference, long issuedAt) {
+        static final Tokens NONE = new Tokens(null, null, 0);
+    }
+
+    private final Topology topology;
+    private final boolean usesJwt;
+    private final Deployment mixed;
+    private final Deployment reference;
+    private final AtomicReference<Facts> facts;
+    private final Report report;
+    private final Watches watches = new Watches();
+    private final Map<Caller.User, Tokens> tokens = new HashMap<>();
+
+    CallComparison(
+            Topology topology,
+            boolean usesJwt,
+            Deployment mixed,
+            Deployment reference,
+            AtomicReference<Facts> facts,
+            Report report) {
+        this.topology = topology;
+        this.usesJwt = usesJwt;
+        this.mixed = mixed;
+        this.reference = reference;
+        this.facts = facts;
+        this.report = report;
+    }
+
+    /// Returns whether the states must be compared now, because the call may have harmed a cluster.
+    boolean compare(Call call) {
+        if (call.rpc().is("Compact")
+                || (call.rpc().isAuth()
+                        && !call.rpc().isReadOnly()
+                        && !call.rpc().is("Authenticate"))) {
+            // Whether these overtake a watcher depends on timing.
+            closeWatches();
+        }
+        Tokens token = tokens(call.caller());
+        prepare(mixed, call);
+        prepare(reference, call);
+        var situation = new Situation(
+                call,
+                topology,
+                facts(),
+                usesJwt,
+                read -> reference
+                        .client()
+                        .send(call.member(), token.reference(), new Request("Txn", read))
+                        .succeeded());
+        Plan plan = Plan.of(situation);
+        if (plan.skippedFor() != null) {
+            report.count(plan.skippedFor());
+            return false;
+        }
+        report.countCall();
+        if (call.request() instanceof WatchRequest create) {
+            compareWatch(situation, create, token);
+            return false;
+        }
+        Outcome actual = send(mixed, call, token.mixed());
+        KnownDifference refusal = plan.explainRefusal(actual);
+        if (refusal != null) {
+            report.count(refusal);
+            dropStaleToken(call, actual);
+            return false;
+        }
+        report.setHarmfulCallAdmitted(plan.harmful());
+        Outcome expected = send(reference, call, token.reference());
+        if (!agree(situation, actual, expected) && !call.rpc().isReadOnly()) {
+            return true;
+        }
+        followUp(call, actual, expected);
+        return plan.harmful();
+    }
+
+    void closeWatches() {
+        watches.compareAndClose().forEach(report::add);
+    }
+
+    /// Which tokens survive a restart or a snapshot depends on timing, so callers log in again.
+    void dropTokens() {
+        tokens.clear();
+    }
+
+    private void prepare(Deployment cluster, Call call) {
+        if (call.rpc().is("MoveLeader")) {
+            cluster.restoreLeader();
+        }
+        if (call.rpc().is("LeaseTimeToLive", "LeaseKeepAlive", "MemberPromote")) {
+            // These are forwarded to the leader, which responds from its own state.
+            topology.runningVoters().forEach(cluster.client()::catchUp);
+        }
+        cluster.client().catchUp(call.member());
+    }
+
+    private static Outcome send(Deployment cluster, Call call, @Nullable String token) {
+        if (call.rpc().is("Observe")) {
+            // Without a leader it would wait for one.
+            Outcome leader = cluster.client().send(call.member(), token, new Request("Leader", call.request()));
+            if (!leader.succeeded()) {
+                return leader;
+            }
+        }
+        return cluster.client().send(call.member(), token, new Request(call.rpc(), call.request()));
+    }
+
+    private void compareWatch(Situation situation, WatchRequest create, Tokens token) {
+        int member = situation.call().member();
+        var inMixed = new WatchStream(mixed.client().channel(member, token.mixed()), create);
+        var inReference = new WatchStream(reference.client().channel(member, token.reference()), create);
+        Outcome actual = awaitCreation(mixed, inMixed);
+        Outcome expected = awaitCreation(reference, inReference);
+        if (agree(situation, actual, expected) && isWatching(actual) && isWatching(expected)) {
+            watches.add(situation.call(), inMixed, inReference);
+        } else {
+            inMixed.close();
+            inReference.close();
+        }
+    }
+
+    private static Outcome awaitCreation(Deployment cluster, WatchStream stream) {
+        cluster.processes().await("Watch", () -> stream.first() == null ? "no response" : null);
+        Outcome first = Objects.requireNonNull(stream.first());
+        if (first.isIndefinite()) {
+            throw cluster.processes().failure(Kind.TIMEOUT, "Watch", first.toString());
+        }
+        return first.map(cluster.client().placeholders()::abstracted);
+    }
+
+    private static boolean isWatching(Outcome creation) {
+        return creation.response() instanceof WatchResponse response && !response.getCanceled();
+    }
+
+    private boolean agree(Situation situation, Outcome rawActual, Outcome rawExpected) {
+        Outcome actual = Normalizer.normalize(situation.request(), rawActual);
+        Outcome expected = Normalizer.normalize(situation.request(), rawExpected);
+        if (actual.equals(expected)) {
+            return true;
+        }
+        KnownDifference known = Plan.explain(situation, actual, expected);
+        if (known != null) {
+            report.count(known);
+            return true;
+        }
+        Call call = situation.call();
+        report.add(new Finding(
+                Kind.RESPONSE,
+                call.rpc().name(),
+                ScriptFormat.print(call) + "\n  mixed (" + topology.server(call.member()) + "): " + actual
+                        + "\n  all-Go (" + topology.referenceServer(call.member()) + "): " + expected));
+        return false;
+    }
+
+    /// Records the effects of a call on which the clusters agree.
+    private void followUp(Call call, Outcome actual, Outcome expected) {
+        dropStaleToken(call, expected);
+        if (expected.succeeded()) {
+            facts.set(facts().after(call.request()));
+        }
+        if (call.request() instanceof AuthenticateRequest login && expected.succeeded() && actual.succeeded()) {
+            tokens.put(
+                    new Caller.User(login.getName(), call.member()),
+                    new Tokens(token(actual), token(expected), System.nanoTime()));
+        }
+        if (call.request() instanceof LeaseGrantRequest grant && (grant.getID() == 0 || grant.getTTL() < LONG_TTL)) {
+            revoke(mixed, actual);
+            revoke(reference, expected);
+        }
+        if (call.rpc().is("Alarm") || expected.failedWith("space exceeded")) {
+            readAlarms();
+        }
+    }
+
+    private void dropStaleToken(Call call, Outcome outcome) {
+        if (call.caller() instanceof Caller.User user && outcome.failedWith(Client.STALE_TOKEN)) {
+            tokens.remove(user);
+        }
+    }
+
+    /// Removes a lease whose ID or expiry would differ between the clusters.
+    private void revoke(Deployment cluster, Outcome grant) {
+        if (grant.response() instanceof LeaseGrantResponse lease) {
+            var revoke = LeaseRevokeRequest.newBuilder().setID(lease.getID()).build();
+            var _ = cluster.client().sendAsRoot(topology.leader(), new Request("LeaseRevoke", revoke));
+        }
+    }
+
+    private void readAlarms() {
+        Outcome alarms = reference.client().sendAsRoot(topology.leader(), Request.empty("Alarm"));
+        facts.set(facts().withAlarms(alarms.as(AlarmResponse.class).getAlarmsList().stream()
+                .map(AlarmMember::getAlarm)
+                .collect(Collectors.toUnmodifiableSet())));
+    }
+
+    private Tokens tokens(Caller caller) {
+        return switch (caller) {
+            case Caller.Anonymous _ -> Tokens.NONE;
+            case Caller.Forged(String token) -> new Tokens(token, token, 0);
+            case Caller.User user -> {
+                tokens.values().removeIf(old -> System.nanoTime() - old.issuedAt() > TOKEN_LIFETIME.toNanos());
+                if (!tokens.containsKey(user) && facts().authEnabled()) {
+                    Request login = Client.login(user.name(), facts());
+                    var _ = compare(new Call(user.issuer(), Caller.ANONYMOUS, login.rpc(), login.message()));
+                }
+                yield tokens.getOrDefault(user, Tokens.NONE);
+            }
+        };
+    }
+
+    private static String token(Outcome login) {
+        return login.as(AuthenticateResponse.class).getToken();
+    }
+
+    private Facts facts() {
+        return Objects.requireNonNull(facts.get());
+    }
+}

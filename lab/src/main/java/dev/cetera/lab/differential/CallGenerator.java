@@ -1,0 +1,115 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.lab.differential.Step.Call;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Generates the calls between two life-cycle steps: requests, the members they enter at, and their callers.
+///
+/// Each history switches some kinds of calls off, so that one frequent failure does not hide the others.
+/// Not thread-safe.
+final class CallGenerator {
+    private static final List<String> FORGED_TOKENS = List.of("forged", "forged.1", "forged.x", "a.b.c");
+
+    private final Values values;
+    private final Topology topology;
+    private final KvRequests kv;
+    private final AuthRequests auth;
+    private final LeaseRequests leases;
+    private final AdminRequests admin;
+    private final boolean usesAuth;
+    private final boolean usesAlarms;
+    private final boolean sharesTokens;
+
+    /// A guess, because the generator does not see responses.
+    private boolean authEnabled;
+
+    CallGenerator(Values values, Topology topology) {
+        this.values = values;
+        this.topology = topology;
+        this.kv = new KvRequests(values);
+        this.auth = new AuthRequests(values);
+        this.leases = new LeaseRequests(values);
+        this.admin = new AdminRequests(values);
+        this.usesAuth = values.percent(70);
+        this.usesAlarms = values.percent(50);
+        this.sharesTokens = values.percent(50);
+    }
+
+    /// Returns about `count` calls for a cluster that has a quorum.
+    List<Call> next(int count) {
+        var calls = new ArrayList<Call>();
+        if (usesAuth && !authEnabled && values.percent(70)) {
+            auth.setUp().forEach(request -> calls.add(asRoot(request)));
+            authEnabled = true;
+        }
+        addRandom(calls, count);
+        if (usesAlarms && values.percent(35)) {
+            addAlarm(calls);
+        }
+        if (usesAlarms) {
+            // A put above a small quota raises the alarm too.
+            for (int member : topology.members()) {
+                if (values.percent(80)) {
+                    calls.add(asRoot(AdminRequests.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, member)));
+                }
+            }
+        }
+        if (authEnabled && values.percent(12)) {
+            calls.add(asRoot(Request.empty("AuthDisable")));
+            addRandom(calls, 5);
+            authEnabled = false;
+        }
+        return calls;
+    }
+
+    boolean usesAlarms() {
+        return usesAlarms;
+    }
+
+    Call asRoot(Request request) {
+        int member = values.oneOf(topology.runningVoters());
+        Caller caller = authEnabled ? new Caller.User(Caller.ROOT, member) : Caller.ANONYMOUS;
+        return new Call(member, caller, request.rpc(), request.message());
+    }
+
+    private void addAlarm(List<Call> calls) {
+        AlarmType type = values.percent(75) ? AlarmType.NOSPACE : AlarmType.CORRUPT;
+        int member = values.oneOf(topology.members());
+        calls.add(asRoot(AdminRequests.alarm(AlarmAction.ACTIVATE, type, member)));
+        addRandom(calls, 20);
+        if (type == AlarmType.CORRUPT) {
+            calls.add(asRoot(AdminRequests.alarm(AlarmAction.DEACTIVATE, type, member)));
+        }
+    }
+
+    private void addRandom(List<Call> calls, int count) {
+        for (int i = 0; i < count; i++) {
+            int choice = values.below(100);
+            Request request;
+            if (choice < 58) {
+                request = kv.next();
+            } else if (choice < 74) {
+                request = leases.next();
+            } else {
+                request = choice < 84 ? admin.next() : auth.next();
+            }
+            int member = values.oneOf(values.percent(25) ? topology.running() : topology.runningVoters());
+            calls.add(new Call(member, caller(member, choice < 74 ? 30 : 75), request.rpc(), request.message()));
+        }
+    }
+
+    private Caller caller(int member, int percentRoot) {
+        if (values.percent(2)) {
+            return new Caller.Forged(values.oneOf(FORGED_TOKENS));
+        }
+        if (values.percent(authEnabled ? 4 : 85)) {
+            return Caller.ANONYMOUS;
+        }
+        List<Integer> voters = topology.runningVoters();
+        int issuer = !voters.contains(member) || (sharesTokens && values.percent(50)) ? values.oneOf(voters) : member;
+        return new Caller.User(values.percent(percentRoot) ? Caller.ROOT : values.oneOf(AuthRequests.USERS), issuer);
+    }
+}

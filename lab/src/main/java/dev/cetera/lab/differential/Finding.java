@@ -1,0 +1,27 @@
+package dev.cetera.lab.differential;
+
+/// Something that went wrong in a replay.
+///
+/// @param subject a short name of what differs, such as a method; with the kind, it identifies a failure while its
+///     script is shrunk
+record Finding(Kind kind, String subject, String details) {
+    enum Kind {
+        /// The clusters responded differently.
+        RESPONSE,
+        /// Members hold different data.
+        STATE,
+        /// A member exited or logged a panic, or a tool failed.
+        CRASH,
+        /// A call had no definite result, or a condition did not come true in time. A busy machine can cause this.
+        TIMEOUT
+    }
+
+    boolean isLike(Finding other) {
+        return kind == other.kind && subject.equals(other.subject);
+    }
+
+    @Override
+    public String toString() {
+        return kind + " " + subject + ": " + details;
+    }
+}

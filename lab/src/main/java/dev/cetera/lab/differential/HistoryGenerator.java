@@ -1,0 +1,298 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.lab.differential.Script.Option;
+import dev.cetera.lab.differential.Step.Action;
+import dev.cetera.lab.differential.Step.Launch;
+import dev.cetera.lab.differential.Step.Mode;
+import dev.cetera.lab.differential.Step.Operation;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/// Derives a script from a release and a seed: a bootstrap and a few life-cycle scenarios, with calls between all steps.
+///
+/// A scenario proposes steps, and [Topology] drops those that are impossible. Not thread-safe.
+final class HistoryGenerator {
+    private final Release release;
+    private final Values values;
+    private final Release initial;
+    private final int founders;
+    private final Topology topology;
+    private final CallGenerator calls;
+    private final Set<Option> options = EnumSet.noneOf(Option.class);
+    private final List<Step> steps = new ArrayList<>();
+
+    private HistoryGenerator(Release release, long seed) {
+        this.release = release;
+        // Random's first values are similar for adjacent seeds.
+        values = new Values(new Random(new SplittableRandom(seed * 10 + release.minor()).nextLong()));
+        initial = olderOrSame();
+        founders = values.oneOf(List.of(2, 3, 3, 3));
+        topology = new Topology(initial, founders);
+        calls = new CallGenerator(values, topology);
+    }
+
+    static Script generate(Release release, long seed) {
+        return new HistoryGenerator(release, seed).generate();
+    }
+
+    /// A quarter of the histories reach the release by an upgrade or a restore.
+    private Release olderOrSame() {
+        if (release.equals(Release.V3_3) || values.percent(75)) {
+            return release;
+        }
+        return values.percent(70) ? release.previous() : new Release(values.between(3, release.minor() - 1));
+    }
+
+    private Script generate() {
+        // etcd 3.3.15 retries a request with an outdated JWT forever.
+        if (initial.since(Release.V3_4) && values.percent(20)) {
+            options.add(Option.JWT);
+        }
+        if (calls.usesAlarms() && values.percent(50)) {
+            options.add(Option.SMALL_QUOTA);
+        }
+        if (values.percent(40)) {
+            options.add(Option.FREQUENT_SNAPSHOTS);
+        }
+        bootstrap();
+        if (initial.next().equals(release) && values.percent(65)) {
+            upgrade();
+        } else if (initial.before(release)) {
+            restore(release);
+        }
+        for (int i = values.between(1, 3); i > 0; i--) {
+            scenario();
+        }
+        return new Script(initial, founders, options, steps);
+    }
+
+    private void bootstrap() {
+        if (founders == 2 || !initial.equals(release) || values.percent(50)) {
+            add(new Launch(Mode.START, mixed(founders, initial)));
+            work();
+            return;
+        }
+        // The third founder starts late or never, so the cluster version is provisional.
+        boolean allGo = values.percent(55);
+        add(new Launch(Mode.START, allGo ? Map.of(1, go(), 2, go()) : mixed(2, initial)));
+        work();
+        if (values.percent(45)) {
+            takeOver();
+        }
+        if (values.percent(70)) {
+            start(3, allGo ? Server.CETERA : anyServer());
+            work();
+        } else if (values.percent(50) && add(new Operation(Action.REMOVE, 3, voter()))) {
+            join();
+        }
+    }
+
+    private void scenario() {
+        switch (values.below(16)) {
+            case 0, 1, 2, 3 -> takeOver();
+            case 4, 5, 6 -> join();
+            case 7 -> remove();
+            case 8, 9 -> lag();
+            case 10 -> restore(topology.version());
+            case 11 -> forceNewCluster();
+            case 12 -> restartAll();
+            case 13 -> {
+                add(new Operation(Action.EXPIRE, voter()));
+                work();
+            }
+            default -> {
+                if (topology.version().since(Release.V3_6)) {
+                    downgrade();
+                } else {
+                    upgrade();
+                }
+            }
+        }
+    }
+
+    private void takeOver() {
+        int member = values.oneOf(topology.running());
+        Server next = values.percent(85) ? otherKind(member) : topology.server(member);
+        stop(member);
+        if (values.percent(30)) {
+            add(new Operation(values.percent(50) ? Action.DEFRAG : Action.INSPECT, member));
+        }
+        if (values.percent(50)) {
+            work();
+        }
+        restart(member, next);
+        work();
+    }
+
+    private void join() {
+        int member = 1;
+        while (member <= Topology.MAX_MEMBERS && !topology.isUnused(member)) {
+            member++;
+        }
+        boolean learner = values.percent(60) && add(new Operation(Action.ADD_LEARNER, member, voter()));
+        if (!learner && !add(new Operation(Action.ADD_VOTER, member, voter()))) {
+            return;
+        }
+        // Within the same second, the second request has the ID of the first.
+        add(calls.asRoot(AdminRequests.add(Placeholders.peerUrl(member), values.percent(25) == learner)));
+        if (values.percent(35)) {
+            takeOver();
+        }
+        start(member, anyServer());
+        work();
+        if (values.percent(70) && add(new Operation(Action.PROMOTE, member, voter()))) {
+            work();
+        }
+    }
+
+    private void remove() {
+        int member = values.oneOf(topology.members());
+        if (topology.members().size() > 2 && add(new Operation(Action.REMOVE, member, voter()))) {
+            work();
+        }
+        join();
+    }
+
+    private void lag() {
+        int member = values.oneOf(topology.running());
+        if (topology.runningVoters().size() < 3) {
+            join();
+            return;
+        }
+        options.add(Option.FREQUENT_SNAPSHOTS);
+        stop(member);
+        work();
+        if (topology.hasQuorum()) {
+            add(new Operation(Action.FILL, voter()));
+        }
+        restart(member, anyServer());
+        work();
+    }
+
+    private void restore(Release target) {
+        int source = voter();
+        if (values.percent(25) && topology.allows(new Operation(Action.BACKUP, source))) {
+            add(new Operation(Action.STOP, source));
+            add(new Operation(Action.COPY_BACKEND, source));
+        } else if (add(new Operation(Action.BACKUP, source))) {
+            work();
+        } else {
+            return;
+        }
+        add(new Launch(Mode.RESTORE, mixed(values.between(2, 3), target)));
+        work();
+    }
+
+    private void forceNewCluster() {
+        int member = voter();
+        if (add(new Launch(Mode.FORCE_NEW_CLUSTER, Map.of(member, otherKind(member))))) {
+            work();
+            join();
+        }
+    }
+
+    private void restartAll() {
+        var servers = new TreeMap<Integer, Server>();
+        for (int member : topology.running()) {
+            servers.put(member, topology.isProvisional() ? topology.server(member) : otherKind(member));
+            add(new Operation(Action.KILL, member));
+        }
+        add(new Launch(Mode.START, servers));
+        work();
+    }
+
+    private void upgrade() {
+        if (topology.isProvisional()) {
+            return;
+        }
+        replaceGoMembers(topology.version().next());
+        for (int member : topology.runningVoters()) {
+            if (add(new Operation(Action.UPGRADE, member))) {
+                work();
+            }
+        }
+    }
+
+    private void downgrade() {
+        if (add(new Operation(Action.DOWNGRADE, voter()))) {
+            work();
+            replaceGoMembers(topology.version());
+        }
+    }
+
+    private void replaceGoMembers(Release target) {
+        for (int member : topology.running()) {
+            if (!topology.server(member).isCetera()) {
+                add(new Operation(Action.STOP, member));
+                restart(member, new Server(target));
+                work();
+            }
+        }
+    }
+
+    /// Adds calls, half of the time under another leader.
+    private void work() {
+        if (topology.hasQuorum()) {
+            if (values.percent(50)) {
+                add(new Operation(Action.LEAD, voter()));
+            }
+            calls.next(values.between(25, 90)).forEach(this::add);
+        }
+    }
+
+    private void stop(int member) {
+        add(new Operation(values.percent(50) ? Action.STOP : Action.KILL, member));
+    }
+
+    private void restart(int member, Server preferred) {
+        if (!start(member, preferred)) {
+            start(member, topology.server(member));
+        }
+    }
+
+    private boolean start(int member, Server server) {
+        return add(new Launch(Mode.START, Map.of(member, server)));
+    }
+
+    private boolean add(Step step) {
+        boolean allowed = topology.allows(step);
+        if (allowed) {
+            topology.apply(step);
+            steps.add(step);
+        }
+        return allowed;
+    }
+
+    /// Programs for the members 1 to `count`, with at least one of each kind.
+    private Map<Integer, Server> mixed(int count, Release goRelease) {
+        var servers = new TreeMap<Integer, Server>();
+        int cetera = values.below(count);
+        for (int i = 0; i < count; i++) {
+            boolean isCetera = i == 0 || (i > 1 && values.percent(25));
+            servers.put((cetera + i) % count + 1, isCetera ? Server.CETERA : new Server(goRelease));
+        }
+        return servers;
+    }
+
+    private int voter() {
+        return values.oneOf(topology.runningVoters());
+    }
+
+    private Server go() {
+        return new Server(topology.version());
+    }
+
+    private Server anyServer() {
+        return values.percent(50) ? Server.CETERA : go();
+    }
+
+    private Server otherKind(int member) {
+        return topology.server(member).isCetera() ? go() : Server.CETERA;
+    }
+}

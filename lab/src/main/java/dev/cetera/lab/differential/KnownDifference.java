@@ -1,0 +1,175 @@
+package dev.cetera.lab.differential;
+
+import static dev.cetera.lab.differential.Release.V3_4;
+import static dev.cetera.lab.differential.Release.V3_5;
+import static dev.cetera.lab.differential.Release.V3_6;
+import static dev.cetera.lab.differential.Release.V3_7;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.authpb.Permission;
+import dev.cetera.api.etcdserverpb.AlarmRequest;
+import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
+import dev.cetera.api.etcdserverpb.AlarmType;
+import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.lab.differential.Rule.Answered;
+import dev.cetera.lab.differential.Rule.Harmful;
+import dev.cetera.lab.differential.Rule.Refused;
+import dev.cetera.lab.differential.Rule.Skipped;
+import java.util.List;
+
+/// The deliberate differences from etcd that a history can reach. Any other difference fails the run.
+///
+/// Each names its row in `docs/differences.md`, where a dagger marks it. The reference programs for 3.3 and 3.4 are
+/// 3.3.15 and 3.4.23, so a rule "before 3.5" can stand for a fix in a later patch of 3.4.
+@SuppressWarnings("ImmutableEnumChecker") // the rules capture nothing
+enum KnownDifference {
+    EMPTY_ROLE_NAME(
+            "RoleAdd without a name",
+            new Harmful(
+                    s -> s.anyBefore(V3_4)
+                            && s.has(
+                                    AuthRoleAddRequest.class,
+                                    add -> add.getName().isEmpty()),
+                    "role name is empty")),
+
+    MISSING_PERMISSION(
+            "RoleGrantPermission without a permission",
+            new Harmful(
+                    s -> s.anyBefore(V3_5) && s.has(AuthRoleGrantPermissionRequest.class, grant -> !grant.hasPerm()),
+                    "permission not given")),
+
+    UNKNOWN_SORT_OPTION(
+            "Range with an unknown sort target",
+            new Harmful(
+                    s -> s.anyBefore(V3_6) && s.has(RangeRequest.class, KnownDifference::hasUnknownSortOption),
+                    "invalid sort option")),
+
+    ALARM_NONE(
+            "Raising the alarm NONE for no member",
+            new Skipped(s -> s.anyBefore(V3_5) && raises(s, AlarmType.NONE))),
+
+    IGNORING_PUT_AFTER_OPEN_DELETE(
+            "Transaction with an open-ended delete and an `ignore_value` or `ignore_lease` put in that range",
+            new Harmful(
+                    s -> s.has(
+                                    DeleteRangeRequest.class,
+                                    delete -> delete.getRangeEnd().equals(Values.ALL))
+                            && s.has(PutRequest.class, put -> put.getIgnoreValue() || put.getIgnoreLease()),
+                    "duplicate key")),
+
+    INVALID_MEMBER_URLS(
+            "`member update` with invalid URLs",
+            new Harmful(
+                    s -> s.anyBefore(V3_5)
+                            && s.has(
+                                    MemberUpdateRequest.class,
+                                    update -> update.getPeerURLsList().stream().anyMatch(Placeholders::isInvalid)),
+                    "URLs are invalid")),
+
+    FAILING_READ_IN_WRITING_TXN(
+            "Writing transaction that reads a compacted or future revision",
+            new Harmful(
+                    s -> s.anyBefore(V3_7) && s.proposesFailingRead(),
+                    s -> s.entersAtCetera() || s.topology().goReleases().first().since(V3_7),
+                    "")),
+
+    EXTREME_LEASE_ID(
+            "Client-chosen ID that is negative or the largest int64",
+            new Harmful(
+                    s -> s.anyBefore(V3_4)
+                            && s.has(
+                                    LeaseGrantRequest.class,
+                                    grant -> grant.getID() < 0 || grant.getID() == Long.MAX_VALUE),
+                    "")),
+
+    UNCHECKED_TXN_PARTS(
+            "Nested transactions; `prev_kv` and `lease` of a put in a transaction",
+            new Harmful(s -> s.anyBefore(V3_5) && s.anySince(V3_4) && hasUncheckedParts(s), Errors.DENIED),
+            new Refused(s -> s.anyBefore(V3_4) && hasUncheckedParts(s), Errors.DENIED)),
+
+    OPEN_CALLS(
+            "Compact, Alarm, MoveLeader, lease RPCs",
+            new Refused(
+                    s -> s.entryBefore(V3_5)
+                            && s.facts().authEnabled()
+                            && s.is(
+                                    "Compact",
+                                    "Alarm",
+                                    "MoveLeader",
+                                    "LeaseGrant",
+                                    "LeaseRevoke",
+                                    "LeaseKeepAlive",
+                                    "LeaseTimeToLive",
+                                    "LeaseLeases"),
+                    Errors.DENIED)),
+
+    NO_PERMISSION_CHECKS_UNDER_ALARM(
+            "Requests while NOSPACE is raised",
+            new Skipped(s -> s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied())),
+
+    TWO_ALARM_TYPES(
+            "NOSPACE and CORRUPT together",
+            new Skipped(s -> s.anyBefore(V3_6)
+                    && ((raises(s, AlarmType.CORRUPT) && s.facts().alarms().contains(AlarmType.NOSPACE))
+                            || (s.facts().alarms().contains(AlarmType.CORRUPT)
+                                    && (raises(s, AlarmType.NOSPACE) || s.has(PutRequest.class, Placeholders::isLarge)))))),
+
+    EMPTY_PERMISSION(
+            "Permission that covers no key",
+            new Harmful(
+                    s -> s.anyBefore(V3_5) && s.anySince(V3_4) && s.has(Permission.class, KnownDifference::coversNoKey),
+                    "invalid auth management"),
+            new Refused(
+                    s -> s.anyBefore(V3_4) && s.has(Permission.class, KnownDifference::coversNoKey),
+                    "invalid auth management"));
+
+    private static final class Errors {
+        static final String DENIED = "permission denied|user name is empty|" + Client.STALE_TOKEN;
+    }
+
+    private final String documentedCase;
+    private final List<Rule> rules;
+
+    KnownDifference(String documentedCase, Rule... rules) {
+        this.documentedCase = documentedCase;
+        this.rules = List.of(rules);
+    }
+
+    /// The first cell of the row in `docs/differences.md`.
+    String documentedCase() {
+        return documentedCase;
+    }
+
+    List<Rule> rules() {
+        return rules;
+    }
+
+    private static boolean hasUnknownSortOption(RangeRequest range) {
+        return range.getSortOrder() == RangeRequest.SortOrder.UNRECOGNIZED
+                || range.getSortTarget() == RangeRequest.SortTarget.UNRECOGNIZED;
+    }
+
+    private static boolean raises(Situation s, AlarmType type) {
+        return s.has(AlarmRequest.class, alarm -> alarm.getAction() == AlarmAction.ACTIVATE && alarm.getAlarm() == type);
+    }
+
+    private static boolean hasUncheckedParts(Situation s) {
+        return s.is("Txn")
+                && s.mayBeDenied()
+                && (s.hasNestedTxn() || s.has(PutRequest.class, put -> put.getPrevKv() || put.getLease() != 0));
+    }
+
+    private static boolean coversNoKey(Permission permission) {
+        var end = permission.getRangeEnd();
+        return permission.getKey().isEmpty()
+                || (!end.isEmpty()
+                        && !end.equals(Values.ALL)
+                        && ByteString.unsignedLexicographicalComparator().compare(end, permission.getKey()) <= 0);
+    }
+}

@@ -1,0 +1,178 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.ByteString;
+import dev.cetera.api.etcdserverpb.CompactionRequest;
+import dev.cetera.api.etcdserverpb.Compare;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import java.util.Collections;
+import java.util.List;
+
+/// Generates requests of the KV and Watch services. Not thread-safe.
+final class KvRequests {
+    private static final int MAX_DEPTH = 3;
+
+    /// The default of `--max-txn-ops`.
+    private static final int MAX_TXN_OPS = 128;
+
+    private final Values values;
+
+    KvRequests(Values values) {
+        this.values = values;
+    }
+
+    Request next() {
+        int choice = values.below(100);
+        if (choice < 28) {
+            return new Request("Put", values.percent(3) ? largePut() : put());
+        } else if (choice < 44) {
+            return new Request("Range", range());
+        } else if (choice < 48) {
+            return new Request("RangeStream", range());
+        } else if (choice < 55) {
+            return new Request("DeleteRange", delete());
+        } else if (choice < 88) {
+            return new Request("Txn", values.percent(1) ? longTxn() : txn(1));
+        } else if (choice < 96) {
+            return new Request("Watch", watch());
+        }
+        return new Request(
+                "Compact",
+                CompactionRequest.newBuilder()
+                        .setRevision(values.revision())
+                        .setPhysical(values.percent(50))
+                        .build());
+    }
+
+    private PutRequest put() {
+        values.countWrite();
+        var put = PutRequest.newBuilder().setKey(values.key()).setPrevKv(values.percent(30));
+        put.setIgnoreValue(values.percent(8)).setIgnoreLease(values.percent(8));
+        if (!put.getIgnoreValue() || values.percent(15)) {
+            put.setValue(values.value());
+        }
+        if (values.percent(put.getIgnoreLease() ? 10 : 25)) {
+            put.setLease(values.leaseId());
+        }
+        return put.build();
+    }
+
+    /// A put above the request size limit, or above that and gRPC's.
+    private PutRequest largePut() {
+        ByteString value = Placeholders.largeValue(values.oneOf(List.of(1_600_000, 2_200_000)));
+        return PutRequest.newBuilder().setKey(values.key()).setValue(value).build();
+    }
+
+    private RangeRequest range() {
+        Values.Range keys = values.range();
+        var range = RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
+        range.setSerializable(values.percent(25))
+                .setKeysOnly(values.percent(15))
+                .setCountOnly(values.percent(10));
+        if (values.percent(30)) {
+            range.setLimit(values.smallNumber());
+        }
+        if (values.percent(20)) {
+            range.setRevision(values.revision());
+        }
+        if (values.percent(35)) {
+            range.setSortOrderValue(values.constant(3)).setSortTargetValue(values.constant(5));
+        }
+        if (values.percent(20)) {
+            range.setMinModRevision(filter()).setMaxModRevision(filter());
+            range.setMinCreateRevision(filter()).setMaxCreateRevision(filter());
+        }
+        return range.build();
+    }
+
+    private long filter() {
+        return values.percent(35) ? values.revision() : 0;
+    }
+
+    private DeleteRangeRequest delete() {
+        Values.Range keys = values.range();
+        return DeleteRangeRequest.newBuilder()
+                .setKey(keys.key())
+                .setRangeEnd(keys.end())
+                .setPrevKv(values.percent(40))
+                .build();
+    }
+
+    private TxnRequest txn(int depth) {
+        var txn = TxnRequest.newBuilder();
+        for (int i = values.oneOf(List.of(0, 0, 1, 1, 2)); i > 0; i--) {
+            txn.addCompare(compare());
+        }
+        for (int i = values.below(4); i > 0; i--) {
+            txn.addSuccess(operation(depth));
+        }
+        for (int i = txn.getCompareCount() > 0 || values.percent(15) ? values.below(3) : 0; i > 0; i--) {
+            txn.addFailure(operation(depth));
+        }
+        return txn.build();
+    }
+
+    /// A transaction at the limit of operations, or just above it.
+    private TxnRequest longTxn() {
+        var read = RequestOp.newBuilder()
+                .setRequestRange(RangeRequest.newBuilder().setKey(values.key()))
+                .build();
+        return TxnRequest.newBuilder()
+                .addAllSuccess(Collections.nCopies(MAX_TXN_OPS + values.below(2), read))
+                .build();
+    }
+
+    private RequestOp operation(int depth) {
+        var operation = RequestOp.newBuilder();
+        int choice = values.below(100);
+        if (choice < 42) {
+            operation.setRequestPut(put());
+        } else if (choice < 68) {
+            operation.setRequestRange(range());
+        } else if (choice < 85) {
+            operation.setRequestDeleteRange(delete());
+        } else if (choice < 99) {
+            operation.setRequestTxn(depth < MAX_DEPTH ? txn(depth + 1) : TxnRequest.getDefaultInstance());
+        }
+        return operation.build();
+    }
+
+    private Compare compare() {
+        Values.Range keys = values.percent(60) ? new Values.Range(values.key(), ByteString.EMPTY) : values.range();
+        var compare = Compare.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
+        compare.setResultValue(values.constant(4)).setTargetValue(values.constant(5));
+        // The operand sometimes belongs to another target, or is missing.
+        switch (values.percent(10) ? values.below(6) : compare.getTargetValue()) {
+            case Compare.CompareTarget.VERSION_VALUE -> compare.setVersion(values.smallNumber());
+            case Compare.CompareTarget.CREATE_VALUE -> compare.setCreateRevision(values.revision());
+            case Compare.CompareTarget.MOD_VALUE -> compare.setModRevision(values.revision());
+            case Compare.CompareTarget.VALUE_VALUE -> compare.setValue(values.value());
+            case Compare.CompareTarget.LEASE_VALUE -> compare.setLease(values.percent(50) ? 0 : values.leaseId());
+            default -> compare.clearTargetUnion();
+        }
+        return compare.build();
+    }
+
+    private WatchRequest watch() {
+        Values.Range keys = values.range();
+        var create = WatchCreateRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
+        create.setPrevKv(values.percent(40))
+                .setFragment(values.percent(10))
+                .setProgressNotify(values.percent(10));
+        if (values.percent(60)) {
+            create.setStartRevision(values.revision());
+        }
+        if (values.percent(20)) {
+            create.setWatchId(values.smallNumber());
+        }
+        while (values.percent(20)) {
+            create.addFiltersValue(values.constant(2));
+        }
+        return WatchRequest.newBuilder().setCreateRequest(create).build();
+    }
+}

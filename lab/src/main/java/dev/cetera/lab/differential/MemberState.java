@@ -1,0 +1,156 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.TextFormat;
+import dev.cetera.api.authpb.Role;
+import dev.cetera.api.authpb.User;
+import dev.cetera.api.etcdserverpb.AlarmMember;
+import dev.cetera.api.etcdserverpb.HashKVResponse;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RangeResponse;
+import dev.cetera.api.etcdserverpb.SnapshotResponse;
+import dev.cetera.api.leasepb.Lease;
+import dev.cetera.bolt.Bolt;
+import dev.cetera.bolt.ReadTx;
+import dev.cetera.disk.Disk;
+import dev.cetera.schema.Bucket;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The replicated state of one member, as named items of text: what it serves from memory, and the rows of its backend.
+///
+/// @param items such as `key /app/1` and `user alice`; the first word names the kind
+/// @param complete false for a learner, which serves only its keys
+record MemberState(SortedMap<String, String> items, boolean complete) {
+    private static final Request ALL_KEYS = new Request(
+            "Range",
+            RangeRequest.newBuilder()
+                    .setKey(Values.ALL)
+                    .setRangeEnd(Values.ALL)
+                    .setSerializable(true)
+                    .build());
+
+    static MemberState read(Deployment cluster, int member, Topology topology) {
+        Client client = cluster.client();
+        client.catchUp(member);
+        var items = new TreeMap<String, String>();
+        Outcome keys = client.sendAsRoot(member, ALL_KEYS);
+        if (keys.response() instanceof RangeResponse range) {
+            items.put("key revision", Long.toString(range.getHeader().getRevision()));
+            range.getKvsList().forEach(kv -> items.put("key " + text(kv.getKey()), ScriptFormat.print(kv)));
+        } else {
+            items.put("key revision", keys.toString());
+        }
+        if (topology.learners().contains(member)) {
+            return new MemberState(items, false);
+        }
+        items.put("leases", served(client, member, "LeaseLeases"));
+        items.put("members", served(client, member, "MemberList"));
+        Outcome hash = client.sendAsRoot(member, Request.empty("HashKV"));
+        items.put("history", hash.response() instanceof HashKVResponse response ? text(response) : hash.toString());
+        Outcome snapshot = client.sendAsRoot(member, Request.empty("Snapshot"));
+        if (snapshot.response() instanceof SnapshotResponse response) {
+            Path file = cluster.processes().directory().resolve("state.db");
+            readBackend(file, response.getBlob(), client.placeholders(), topology.version(), items);
+        } else {
+            items.put("backend", snapshot.toString());
+        }
+        return new MemberState(items, true);
+    }
+
+    /// Returns the names of the items that differ.
+    List<String> differingItems(MemberState other) {
+        var names = new TreeSet<>(items.keySet());
+        names.addAll(other.items.keySet());
+        return names.stream()
+                .filter(name -> (complete && other.complete) || name.startsWith("key "))
+                .filter(name -> !Objects.equals(items.get(name), other.items.get(name)))
+                .toList();
+    }
+
+    private static String served(Client client, int member, String method) {
+        Request request = Request.empty(method);
+        return Normalizer.normalize(request.message(), client.sendAsRoot(member, request))
+                .map(response -> Messages.without(response, "header"))
+                .toString();
+    }
+
+    private static void readBackend(
+            Path file, ByteString snapshot, Placeholders placeholders, Release version, Map<String, String> items) {
+        try {
+            Files.write(file, snapshot.toByteArray());
+            try (ReadTx backend = Bolt.view(Disk.real(), file)) {
+                rows(backend, Bucket.AUTH, (key, value) -> items.put("auth " + text(key), hex(value)));
+                rows(backend, Bucket.AUTH_USERS, (key, value) -> items.put("user " + text(key), user(value)));
+                rows(
+                        backend,
+                        Bucket.AUTH_ROLES,
+                        (key, value) -> items.put("role " + text(key), ScriptFormat.print(Role.parseFrom(value))));
+                rows(
+                        backend,
+                        Bucket.LEASE,
+                        (key, value) -> items.put("lease " + hex(key), ScriptFormat.print(Lease.parseFrom(value))));
+                rows(
+                        backend,
+                        Bucket.ALARM,
+                        (key, _) -> items.put(
+                                "alarm " + ScriptFormat.print(placeholders.abstracted(AlarmMember.parseFrom(key))),
+                                "raised"));
+                // Older releases do not read these rows, and leave stale ones.
+                if (version.since(Release.V3_6)) {
+                    rows(
+                            backend,
+                            Bucket.MEMBERS,
+                            (key, value) -> items.put(
+                                    "member " + placeholders.number(Long.parseUnsignedLong(key.toStringUtf8(), 16)),
+                                    value.toStringUtf8().contains("\"isLearner\":true") ? "learner" : "voter"));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private interface RowReader {
+        void accept(ByteString key, ByteString value) throws IOException;
+    }
+
+    private static void rows(ReadTx backend, Bucket name, RowReader reader) throws IOException {
+        var bucket = backend.bucket(name.bytes());
+        if (bucket != null) {
+            var cursor = bucket.cursor();
+            for (boolean more = cursor.first(); more; more = cursor.next()) {
+                reader.accept(ByteString.copyFrom(cursor.key()), ByteString.copyFrom(cursor.value()));
+            }
+        }
+    }
+
+    /// Hashes are salted, so only their presence is compared. Logins compare the passwords.
+    private static String user(ByteString row) throws InvalidProtocolBufferException {
+        User user = User.parseFrom(row);
+        ByteString hash = user.getPassword().isEmpty() ? ByteString.EMPTY : Values.bytes("hash");
+        return ScriptFormat.print(user.toBuilder().setPassword(hash).build());
+    }
+
+    private static String text(HashKVResponse hash) {
+        return "hash " + hash.getHash() + ", compacted at " + hash.getCompactRevision();
+    }
+
+    private static String text(ByteString bytes) {
+        return TextFormat.escapeBytes(bytes);
+    }
+
+    private static String hex(ByteString bytes) {
+        return HexFormat.of().formatHex(bytes.toByteArray());
+    }
+}

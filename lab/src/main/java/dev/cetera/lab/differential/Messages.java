@@ -1,0 +1,61 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/// Searches and rewrites the messages nested in a protobuf message.
+final class Messages {
+    private Messages() {}
+
+    /// Returns all messages of a type within `message`, including itself, in depth-first order.
+    static <T extends Message> List<T> find(Message message, Class<T> type) {
+        var found = new ArrayList<T>();
+        if (type.isInstance(message)) {
+            found.add(type.cast(message));
+        }
+        message.getAllFields().forEach((field, value) -> {
+            for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
+                if (element instanceof Message nested) {
+                    found.addAll(find(nested, type));
+                }
+            }
+        });
+        return found;
+    }
+
+    /// Applies `change` to every message within `message`, inner ones first, and then to `message`.
+    static Message rewrite(Message message, UnaryOperator<Message> change) {
+        Message.Builder builder = message.toBuilder();
+        message.getAllFields().forEach((field, value) -> {
+            if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
+                return;
+            }
+            builder.setField(
+                    field,
+                    field.isRepeated()
+                            ? ((List<?>) value)
+                                    .stream()
+                                            .map(nested -> rewrite((Message) nested, change))
+                                            .toList()
+                            : rewrite((Message) value, change));
+        });
+        return change.apply(builder.build());
+    }
+
+    /// Clears the fields with these names, at any depth.
+    static Message without(Message message, String... names) {
+        return rewrite(message, nested -> {
+            Message.Builder builder = nested.toBuilder();
+            for (String name : names) {
+                FieldDescriptor field = nested.getDescriptorForType().findFieldByName(name);
+                if (field != null) {
+                    builder.clearField(field);
+                }
+            }
+            return builder.build();
+        });
+    }
+}

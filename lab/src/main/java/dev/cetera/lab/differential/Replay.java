@@ -1,0 +1,175 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.lab.differential.Step.Action;
+import dev.cetera.lab.differential.Step.Call;
+import dev.cetera.lab.differential.Step.Launch;
+import dev.cetera.lab.differential.Step.Mode;
+import dev.cetera.lab.differential.Step.Operation;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Runs a script on a mixed cluster and an all-Go cluster in lockstep.
+///
+/// The all-Go cluster is the oracle only while its own members agree and run. If they do not, the history has met a
+/// bug of etcd, and ends without a verdict. Confined to one thread; life-cycle steps use a second one.
+final class Replay {
+    private static final int CALLS_BETWEEN_COMPARISONS = 60;
+
+    private static final Request MARKER = new Request(
+            "Put", PutRequest.newBuilder().setKey(Values.bytes("marker")).build());
+
+    private final Topology topology;
+    private final Deployment mixed;
+    private final Deployment reference;
+    private final AtomicReference<Facts> facts;
+    private final Report report = new Report();
+    private final CallComparison calls;
+    private final StateComparison states;
+    private Facts factsOfBackup = Facts.INITIAL;
+    private int step;
+
+    /// The last step after which all members had the same state.
+    private int lastAgreement = -1;
+
+    private Replay(
+            Script script, Topology topology, Deployment mixed, Deployment reference, AtomicReference<Facts> facts) {
+        this.topology = topology;
+        this.mixed = mixed;
+        this.reference = reference;
+        this.facts = facts;
+        boolean usesJwt = script.options().contains(Script.Option.JWT);
+        this.calls = new CallComparison(topology, usesJwt, mixed, reference, facts, report);
+        this.states = new StateComparison(topology, mixed, reference);
+    }
+
+    /// Leaves the time of each step, and the members' logs and data, in `directory`, and no process running.
+    static Report run(Script script, Program cetera, Path directory) throws IOException, InterruptedException {
+        Path jwtKey = Files.writeString(Files.createDirectories(directory).resolve("jwt.key"), "test-secret".repeat(4));
+        var programs = new Programs(cetera, script.options(), jwtKey);
+        var topology = new Topology(script.release(), script.founders());
+        var facts = new AtomicReference<>(Facts.INITIAL);
+        try (var mixed = new Deployment(Side.MIXED, directory.resolve("mixed"), programs, topology, facts::get);
+                var reference =
+                        new Deployment(Side.REFERENCE, directory.resolve("all-go"), programs, topology, facts::get);
+                var trace = new PrintWriter(Files.newBufferedWriter(directory.resolve("steps.log")), true)) {
+            return new Replay(script, topology, mixed, reference, facts).run(script.steps(), trace);
+        }
+    }
+
+    private Report run(List<Step> steps, PrintWriter trace) throws IOException, InterruptedException {
+        try {
+            for (step = 0; step < steps.size(); step++) {
+                report.beginStep(step);
+                if (topology.allows(steps.get(step))) {
+                    trace.println(Instant.now() + " step " + (step + 1) + ": " + ScriptFormat.print(steps.get(step)));
+                    perform(steps.get(step));
+                }
+            }
+            calls.closeWatches();
+            compareStates();
+        } catch (ReplayException failure) {
+            diagnose(failure);
+        }
+        return report;
+    }
+
+    private void perform(Step next) throws IOException, InterruptedException {
+        if (next instanceof Call call) {
+            if (calls.compare(call) || step - lastAgreement > CALLS_BETWEEN_COMPARISONS) {
+                compareStates();
+            }
+            return;
+        }
+        report.countLifeCycleStep();
+        calls.closeWatches();
+        prepare(next);
+        topology.apply(next);
+        performInBoth(next);
+        if (!(next instanceof Operation operation && operation.action() == Action.LEAD)) {
+            compareStates();
+        }
+    }
+
+    private void prepare(Step next) {
+        Action action = next instanceof Operation operation ? operation.action() : null;
+        Mode mode = next instanceof Launch launch ? launch.mode() : null;
+        if (mode != null || action == Action.UPGRADE || action == Action.DOWNGRADE) {
+            calls.dropTokens();
+        }
+        if (action == Action.BACKUP || action == Action.COPY_BACKEND) {
+            factsOfBackup = Objects.requireNonNull(facts.get());
+        }
+        if (mode == Mode.RESTORE) {
+            facts.set(factsOfBackup);
+        } else if (topology.hasQuorum()) {
+            boolean stops = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
+            for (Deployment cluster : List.of(mixed, reference)) {
+                if ((stops || mode == Mode.FORCE_NEW_CLUSTER) && topology.version().before(Release.V3_4)) {
+                    // etcd 3.3.15 applies auth entries again at a restart unless a change of keys has followed them.
+                    var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
+                }
+                topology.running().forEach(cluster.client()::catchUp);
+            }
+        }
+    }
+
+    private void performInBoth(Step next) throws IOException, InterruptedException {
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            Future<String> inMixed = executor.submit(() -> mixed.perform(next));
+            String expected = reference.perform(next);
+            String actual = inMixed.get();
+            if (!actual.equals(expected)) {
+                String text = ScriptFormat.print(next);
+                report.add(new Finding(
+                        Finding.Kind.RESPONSE,
+                        text.split(" ", -1)[0],
+                        text + "\n  mixed: " + actual + "\n  all-Go: " + expected));
+            }
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case IOException io -> throw io;
+                case RuntimeException unchecked -> throw unchecked;
+                case null, default -> throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    private void compareStates() {
+        states.checkBoth();
+        lastAgreement = step;
+    }
+
+    /// Decides which cluster is at fault. A crash is preferred to the timeouts that it causes.
+    private void diagnose(ReplayException failure) {
+        ReplayException ofReference = failure.side() == Side.REFERENCE
+                ? Objects.requireNonNullElse(failureOf(reference.processes()::checkForCrash), failure)
+                : failureOf(states::checkReference);
+        if (ofReference != null) {
+            report.failReference(ofReference.finding(), lastAgreement);
+        } else {
+            report.add(Objects.requireNonNullElse(failureOf(mixed.processes()::checkForCrash), failure)
+                    .finding());
+        }
+    }
+
+    private static @Nullable ReplayException failureOf(Runnable check) {
+        try {
+            check.run();
+            return null;
+        } catch (ReplayException e) {
+            return e;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package dev.cetera.lab.differential;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The result of one [Replay], which fills it. Not thread-safe.
+final class Report {
+    /// @param step the index of the step at which it was found
+    record Entry(int step, Finding finding) {
+        @Override
+        public String toString() {
+            return "step " + (step + 1) + ": " + finding;
+        }
+    }
+
+    private final List<Entry> findings = new ArrayList<>();
+    private final Map<KnownDifference, Integer> known = new EnumMap<>(KnownDifference.class);
+    private @Nullable Entry referenceFailure;
+    private int step;
+    private int calls;
+    private int lifeCycleSteps;
+    private boolean harmfulCallAdmitted;
+
+    /// What went wrong in the mixed cluster, in the order of the steps.
+    List<Entry> findings() {
+        return List.copyOf(findings);
+    }
+
+    /// What went wrong in the all-Go cluster, which ended the history.
+    @Nullable
+    Entry referenceFailure() {
+        return referenceFailure;
+    }
+
+    Map<KnownDifference, Integer> knownDifferences() {
+        return Collections.unmodifiableMap(known);
+    }
+
+    int calls() {
+        return calls;
+    }
+
+    int lifeCycleSteps() {
+        return lifeCycleSteps;
+    }
+
+    /// Whether the result may be due to the machine's load.
+    boolean timedOut() {
+        Entry first = findings.isEmpty() ? referenceFailure : findings.getFirst();
+        return first != null && first.finding().kind() == Finding.Kind.TIMEOUT;
+    }
+
+    void beginStep(int index) {
+        step = index;
+        harmfulCallAdmitted = false;
+    }
+
+    void countCall() {
+        calls++;
+    }
+
+    void countLifeCycleStep() {
+        lifeCycleSteps++;
+    }
+
+    void count(KnownDifference difference) {
+        known.merge(difference, 1, Integer::sum);
+    }
+
+    /// Notes that Cetera has admitted a call that can harm Go members. A failure of the all-Go cluster then does not
+    /// excuse the mixed one.
+    void setHarmfulCallAdmitted(boolean admitted) {
+        harmfulCallAdmitted = admitted;
+    }
+
+    void add(Finding finding) {
+        findings.add(new Entry(step, finding));
+    }
+
+    /// Records a failure of etcd itself, and drops the findings since the last step at which all members agreed.
+    void failReference(Finding finding, int lastAgreement) {
+        if (harmfulCallAdmitted) {
+            add(finding);
+            return;
+        }
+        findings.removeIf(entry -> entry.step() > lastAgreement);
+        referenceFailure = new Entry(step, finding);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.lab.cluster.Program;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+
+/// Replays histories, judges and prints their results, and shrinks those that fail. Not thread-safe.
+final class Runner {
+    enum Verdict {
+        PASSED,
+        FAILED,
+        /// The all-Go cluster crashed or diverged.
+        ETCD_BUG,
+        /// Every attempt timed out, but not the mixed cluster twice at the same step.
+        INCONCLUSIVE
+    }
+
+    /// Only a history that timed out is repeated. Any other difference fails at once.
+    private static final int ATTEMPTS = 3;
+
+    private final Program cetera;
+    private final Path directory;
+    private final Duration shrinkTime;
+    private final PrintWriter out;
+    private final Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
+    private final Map<KnownDifference, Integer> known = new EnumMap<>(KnownDifference.class);
+    private long calls;
+    private long lifeCycleSteps;
+
+    /// @param directory receives a subdirectory for each history that does not pass
+    Runner(Program cetera, Path directory, Duration shrinkTime, PrintWriter out) {
+        this.cetera = cetera;
+        this.directory = directory;
+        this.shrinkTime = shrinkTime;
+        this.out = out;
+    }
+
+    Verdict run(String name, Script script) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        Path files = directory.resolve(name);
+        Report report = replay(script, files);
+        boolean confirmed = false;
+        for (int attempt = 1; report.timedOut() && !confirmed && attempt < ATTEMPTS; attempt++) {
+            out.println(name + ": repeating after a timeout");
+            print(report);
+            Report previous = report;
+            report = replay(script, files);
+            confirmed = failAtSameStep(previous, report);
+        }
+        Verdict verdict = report.timedOut() && !confirmed ? Verdict.INCONCLUSIVE : judge(report);
+        count(verdict, report);
+        out.printf(
+                "%s: %s; %d calls, %d life-cycle steps, %d s%n",
+                name,
+                verdict,
+                report.calls(),
+                report.lifeCycleSteps(),
+                Duration.ofNanos(System.nanoTime() - start).toSeconds());
+        print(report);
+        if (verdict == Verdict.PASSED) {
+            Directories.delete(files);
+        } else {
+            Files.writeString(files.resolve("history.txt"), ScriptFormat.print(script));
+            out.println("  script, logs and data: " + files);
+        }
+        if (verdict == Verdict.FAILED && shrinkTime.isPositive() && !report.timedOut()) {
+            shrink(script, report.findings().getFirst(), files);
+        }
+        out.flush();
+        return verdict;
+    }
+
+    void printSummary() {
+        out.println("histories: " + verdicts + "; " + calls + " calls, " + lifeCycleSteps + " life-cycle steps");
+        out.println("known differences: " + known);
+        out.flush();
+    }
+
+    int count(Verdict verdict) {
+        return verdicts.getOrDefault(verdict, 0);
+    }
+
+    private static Verdict judge(Report report) {
+        if (!report.findings().isEmpty()) {
+            return Verdict.FAILED;
+        }
+        return report.referenceFailure() == null ? Verdict.PASSED : Verdict.ETCD_BUG;
+    }
+
+    private static boolean failAtSameStep(Report one, Report other) {
+        return !one.findings().isEmpty()
+                && !other.findings().isEmpty()
+                && one.findings().getFirst().step()
+                        == other.findings().getFirst().step();
+    }
+
+    private void count(Verdict verdict, Report report) {
+        verdicts.merge(verdict, 1, Integer::sum);
+        report.knownDifferences().forEach((difference, count) -> known.merge(difference, count, Integer::sum));
+        calls += report.calls();
+        lifeCycleSteps += report.lifeCycleSteps();
+    }
+
+    private void print(Report report) {
+        report.findings().forEach(entry -> out.print(entry.toString().indent(2)));
+        Report.Entry ofReference = report.referenceFailure();
+        if (ofReference != null) {
+            out.print(("in the all-Go cluster, " + ofReference).indent(2));
+        }
+        out.flush();
+    }
+
+    private void shrink(Script script, Report.Entry failure, Path files) throws IOException {
+        long start = System.nanoTime();
+        int length = Math.min(failure.step() + 1, script.steps().size());
+        Path trial = files.resolve("trial");
+        Script shortest = Shrinker.shrink(
+                script.withSteps(script.steps().subList(0, length)),
+                candidate -> reproduces(candidate, failure.finding(), trial),
+                () -> System.nanoTime() - start > shrinkTime.toNanos());
+        Directories.delete(trial);
+        Path file = Files.writeString(files.resolve("shrunk.txt"), ScriptFormat.print(shortest));
+        out.println("  shrunk to " + shortest.steps().size() + " steps; replay with --script " + file);
+        out.print(ScriptFormat.print(shortest).indent(4));
+    }
+
+    private boolean reproduces(Script script, Finding finding, Path files) {
+        try {
+            return replay(script, files).findings().stream()
+                    .anyMatch(entry -> entry.finding().isLike(finding));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    private Report replay(Script script, Path files) throws IOException, InterruptedException {
+        Directories.delete(files);
+        return Replay.run(script, cetera, files);
+    }
+}

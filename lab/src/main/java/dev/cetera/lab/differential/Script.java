@@ -1,0 +1,34 @@
+package dev.cetera.lab.differential;
+
+import java.util.List;
+import java.util.Set;
+
+/// A history that can be replayed. [ScriptFormat] defines its text.
+///
+/// Every subsequence of its steps is a valid script too, because [Replay] skips a step that [Topology] does not allow.
+///
+/// @param release the release with which the cluster is bootstrapped
+/// @param founders the number of initial members
+record Script(Release release, int founders, Set<Option> options, List<Step> steps) {
+    /// Flags for all members.
+    enum Option {
+        /// JWTs in place of simple tokens.
+        JWT,
+        /// A quota that one large put exceeds.
+        SMALL_QUOTA,
+        /// Members take raft snapshots often, and keep few entries.
+        FREQUENT_SNAPSHOTS
+    }
+
+    Script {
+        if (founders < 1 || founders > Topology.MAX_MEMBERS) {
+            throw new IllegalArgumentException("founders " + founders + ": expected 1 to " + Topology.MAX_MEMBERS);
+        }
+        options = Set.copyOf(options);
+        steps = List.copyOf(steps);
+    }
+
+    Script withSteps(List<Step> other) {
+        return new Script(release, founders, options, other);
+    }
+}

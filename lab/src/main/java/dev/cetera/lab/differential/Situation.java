@@ -1,0 +1,88 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
+import dev.cetera.api.etcdserverpb.PutRequest;
+import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.RequestOp;
+import dev.cetera.api.etcdserverpb.TxnRequest;
+import dev.cetera.lab.differential.Step.Call;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/// A call with all that decides whether a [KnownDifference] applies to it.
+///
+/// @param usesJwt whether tokens carry an auth revision, which can be outdated
+/// @param readSucceeds tries a read-only transaction in the all-Go cluster, as the caller
+record Situation(Call call, Topology topology, Facts facts, boolean usesJwt, Predicate<TxnRequest> readSucceeds) {
+    boolean is(String... methods) {
+        return call.rpc().is(methods);
+    }
+
+    Message request() {
+        return call.request();
+    }
+
+    /// Whether the request, or a message in it, is of this type and meets the condition.
+    <T extends Message> boolean has(Class<T> type, Predicate<T> condition) {
+        return Messages.find(request(), type).stream().anyMatch(condition);
+    }
+
+    boolean entersAtCetera() {
+        return topology.server(call.member()).isCetera();
+    }
+
+    /// Whether the member that the call enters at runs, or presents, a release before this one.
+    boolean entryBefore(Release release) {
+        return Objects.requireNonNull(topology.referenceServer(call.member()).go())
+                .before(release);
+    }
+
+    boolean anyBefore(Release release) {
+        return topology.referenceReleases().first().before(release);
+    }
+
+    boolean anySince(Release release) {
+        return topology.referenceReleases().last().since(release);
+    }
+
+    /// Whether authentication is enabled and the caller may lack a permission.
+    boolean mayBeDenied() {
+        return facts.authEnabled() && (usesJwt || !call.caller().isRoot());
+    }
+
+    boolean isWritingTxn() {
+        return is("Txn") && (has(PutRequest.class, _ -> true) || has(DeleteRangeRequest.class, _ -> true));
+    }
+
+    boolean hasNestedTxn() {
+        return has(RequestOp.class, RequestOp::hasRequestTxn);
+    }
+
+    /// Whether this is a transaction that is proposed, and that has a top-level range which fails.
+    boolean proposesFailingRead() {
+        if (!(request() instanceof TxnRequest txn) || !(isWritingTxn() || hasNestedTxn())) {
+            return false;
+        }
+        TxnRequest reads = TxnRequest.newBuilder()
+                .addAllCompare(txn.getCompareList())
+                .addAllSuccess(ranges(txn.getSuccessList()))
+                .addAllFailure(ranges(txn.getFailureList()))
+                .build();
+        return reads.getSuccessCount() + reads.getFailureCount() > 0 && !readSucceeds.test(reads);
+    }
+
+    /// Without their sort options, which can crash a member.
+    private static List<RequestOp> ranges(List<RequestOp> operations) {
+        return operations.stream()
+                .filter(RequestOp::hasRequestRange)
+                .map(operation -> {
+                    RangeRequest.Builder range = operation.getRequestRange().toBuilder();
+                    return RequestOp.newBuilder()
+                            .setRequestRange(range.clearSortOrder().clearSortTarget())
+                            .build();
+                })
+                .toList();
+    }
+}

@@ -1,0 +1,385 @@
+package dev.cetera.lab.differential;
+
+import dev.cetera.api.etcdserverpb.DowngradeRequest;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
+import dev.cetera.api.etcdserverpb.MemberPromoteRequest;
+import dev.cetera.api.etcdserverpb.MemberRemoveRequest;
+import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
+import dev.cetera.lab.differential.Step.Call;
+import dev.cetera.lab.differential.Step.Launch;
+import dev.cetera.lab.differential.Step.Operation;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Predicts members, processes and cluster version from the steps so far, and decides which steps are possible.
+///
+/// The generator and the replay share it, so it does no I/O. Not thread-safe; it does not change while a step runs.
+final class Topology {
+    static final int MAX_MEMBERS = 7;
+
+    private static final class Slot {
+        final boolean founder;
+        boolean learner;
+        boolean running;
+
+        /// Null until the first start.
+        @Nullable
+        Server server;
+
+        /// The release that runs in this member's place in the all-Go cluster.
+        Release reference;
+
+        Slot(boolean founder, boolean learner, Release reference) {
+            this.founder = founder;
+            this.learner = learner;
+            this.reference = reference;
+        }
+    }
+
+    private final SortedMap<Integer, Slot> members = new TreeMap<>();
+    private final Set<Integer> removed = new TreeSet<>();
+    private Release version;
+    private boolean provisional = true;
+    private boolean downgrading;
+    private int preferredLeader = 1;
+
+    /// The cluster version of the last backup.
+    private @Nullable Release backup;
+
+    Topology(Release release, int founders) {
+        version = release;
+        for (int member = 1; member <= founders; member++) {
+            members.put(member, new Slot(true, false, release));
+        }
+    }
+
+    /// The cluster version; while it is provisional, the release of the initial members.
+    Release version() {
+        return version;
+    }
+
+    /// Whether the cluster version is 3.0, because the members have never all run at once.
+    boolean isProvisional() {
+        return provisional;
+    }
+
+    boolean isDowngrading() {
+        return downgrading;
+    }
+
+    List<Integer> members() {
+        return List.copyOf(members.keySet());
+    }
+
+    List<Integer> running() {
+        return select(slot -> slot.running);
+    }
+
+    List<Integer> runningVoters() {
+        return select(slot -> slot.running && !slot.learner);
+    }
+
+    List<Integer> learners() {
+        return select(slot -> slot.learner);
+    }
+
+    boolean isRunning(int member) {
+        return running().contains(member);
+    }
+
+    boolean isFounder(int member) {
+        return slot(member).founder;
+    }
+
+    boolean isUnused(int member) {
+        return member <= MAX_MEMBERS && !members.containsKey(member) && !removed.contains(member);
+    }
+
+    boolean hasStarted(int member) {
+        return members.containsKey(member) && slot(member).server != null;
+    }
+
+    boolean hasQuorum() {
+        return isQuorum(runningVoters().size(), voters());
+    }
+
+    int leader() {
+        List<Integer> voters = runningVoters();
+        return voters.contains(preferredLeader) ? preferredLeader : voters.getFirst();
+    }
+
+    /// The program of a member that has started, in the mixed cluster.
+    Server server(int member) {
+        return Objects.requireNonNull(slot(member).server);
+    }
+
+    /// The program of a member that has started, in the all-Go cluster.
+    Server referenceServer(int member) {
+        return new Server(slot(member).reference);
+    }
+
+    /// The releases that the Go members of the mixed cluster ran last.
+    SortedSet<Release> goReleases() {
+        var releases = new TreeSet<Release>();
+        for (Slot slot : members.values()) {
+            if (slot.server != null && !slot.server.isCetera()) {
+                releases.add(slot.reference);
+            }
+        }
+        return releases;
+    }
+
+    /// The releases of the members of the all-Go cluster.
+    SortedSet<Release> referenceReleases() {
+        var releases = new TreeSet<Release>();
+        members.values().forEach(slot -> releases.add(slot.reference));
+        return releases;
+    }
+
+    boolean allows(Step step) {
+        return switch (step) {
+            case Call call ->
+                hasQuorum()
+                        && isRunning(call.member())
+                        && (!(call.caller() instanceof Caller.User user)
+                                || runningVoters().contains(user.issuer()))
+                        && keepsTopology(call);
+            case Launch launch -> allows(launch);
+            case Operation operation -> allows(operation);
+        };
+    }
+
+    /// Only an [Operation] may change members, leader or version. A call must be refused, or change nothing.
+    private boolean keepsTopology(Call call) {
+        return switch (call.request()) {
+            case MemberAddRequest add ->
+                add.getPeerURLsCount() == 0
+                        || add.getPeerURLsList().stream().anyMatch(url -> isTaken(url) || Placeholders.isInvalid(url))
+                        || (add.getIsLearner()
+                                && version.since(Release.V3_4)
+                                && !learners().isEmpty());
+            case MemberRemoveRequest remove -> !isMember(remove.getID());
+            case MemberUpdateRequest update ->
+                !isMember(update.getID())
+                        || (update.getPeerURLsCount() == 1 && isTaken(update.getPeerURLs(0)));
+            case MemberPromoteRequest promote ->
+                !isMember(promote.getID())
+                        || !slot((int) promote.getID()).learner
+                        || !hasStarted((int) promote.getID());
+            case MoveLeaderRequest move ->
+                call.member() != leader()
+                        || move.getTargetID() == leader()
+                        || !isMember(move.getTargetID())
+                        || slot((int) move.getTargetID()).learner;
+            case DowngradeRequest downgrade ->
+                !downgrading && downgrade.getAction() != DowngradeRequest.DowngradeAction.ENABLE;
+            default -> true;
+        };
+    }
+
+    private boolean allows(Launch launch) {
+        Collection<Server> servers = launch.servers().values();
+        int first = Collections.min(launch.servers().keySet());
+        return switch (launch.mode()) {
+            case START ->
+                launch.servers().entrySet().stream().allMatch(entry -> canStart(entry.getKey(), entry.getValue()));
+            case RESTORE ->
+                backup != null
+                        && !restoredVersion(launch).before(backup)
+                        && servers.stream()
+                                .allMatch(server -> server.isCetera()
+                                        || restoredVersion(launch).equals(server.go()));
+            case FORCE_NEW_CLUSTER ->
+                servers.size() == 1
+                        && isSteady()
+                        && runningVoters().contains(first)
+                        && slot(first).reference.equals(version)
+                        && servers.stream().allMatch(server -> server.isCetera() || version.equals(server.go()));
+        };
+    }
+
+    private boolean canStart(int member, Server server) {
+        Slot slot = members.get(member);
+        if (slot == null || slot.running) {
+            return false;
+        }
+        boolean joins = slot.server == null && !slot.founder;
+        if (joins && (downgrading || !hasQuorum())) {
+            return false;
+        }
+        Release release = server.go();
+        if (release == null) {
+            // Nothing in a directory names the release while the version is provisional; only a Go member can.
+            return !provisional
+                    || (slot.server == null && slot.founder)
+                    || !select(other -> other.running && !Server.CETERA.equals(other.server))
+                            .isEmpty()
+                    || server.equals(slot.server);
+        }
+        boolean mayBeNewer = downgrading ? server.equals(slot.server) : !provisional;
+        return release.equals(version) || (mayBeNewer && release.equals(version.next()));
+    }
+
+    private boolean allows(Operation operation) {
+        int member = operation.member();
+        boolean served = hasQuorum() && runningVoters().contains(operation.via());
+        boolean changeable = served && !downgrading && member != operation.via();
+        return switch (operation.action()) {
+            case STOP, KILL -> isRunning(member);
+            case LEAD, FILL, EXPIRE -> served;
+            case ADD_VOTER ->
+                changeable && isUnused(member) && isQuorum(runningVoters().size(), voters() + 1);
+            case ADD_LEARNER ->
+                changeable
+                        && isUnused(member)
+                        && version.since(Release.V3_4)
+                        && learners().isEmpty();
+            case PROMOTE -> changeable && isRunning(member) && slot(member).learner;
+            case REMOVE ->
+                changeable
+                        && members.containsKey(member)
+                        && member != leader()
+                        && (!runningVoters().contains(member)
+                                || isQuorum(runningVoters().size() - 1, voters() - 1));
+            case UPGRADE ->
+                served
+                        && isSteady()
+                        && server(member).isCetera()
+                        && goReleases().equals(Set.of(version.next()));
+            case DOWNGRADE ->
+                served
+                        && isSteady()
+                        && version.since(Release.V3_6)
+                        && referenceReleases().equals(Set.of(version));
+            case BACKUP -> served && !provisional && !downgrading;
+            case COPY_BACKEND -> isStopped(member) && !provisional && !downgrading;
+            case DEFRAG, INSPECT -> isStopped(member);
+        };
+    }
+
+    /// Applies a step that [#allows] has accepted.
+    void apply(Step step) {
+        switch (step) {
+            case Call _ -> {}
+            case Launch launch -> apply(launch);
+            case Operation operation -> apply(operation);
+        }
+        if (running().size() == members.size()) {
+            provisional = false;
+            downgrading &= !referenceReleases().last().equals(version);
+            if (!downgrading) {
+                version = referenceReleases().first();
+            }
+        }
+    }
+
+    private void apply(Launch launch) {
+        switch (launch.mode()) {
+            case START -> {}
+            case RESTORE -> {
+                version = restoredVersion(launch);
+                downgrading = false;
+                members.clear();
+                removed.clear();
+                launch.servers().keySet().forEach(member -> members.put(member, new Slot(true, false, version)));
+            }
+            case FORCE_NEW_CLUSTER -> {
+                removed.addAll(members.keySet());
+                removed.removeAll(launch.servers().keySet());
+                members.keySet().removeAll(removed);
+            }
+        }
+        for (Map.Entry<Integer, Server> entry : launch.servers().entrySet()) {
+            Slot slot = slot(entry.getKey());
+            slot.server = entry.getValue();
+            slot.reference = Objects.requireNonNullElse(entry.getValue().go(), version);
+            slot.running = true;
+        }
+    }
+
+    private void apply(Operation operation) {
+        int member = operation.member();
+        switch (operation.action()) {
+            case STOP, KILL -> slot(member).running = false;
+            case LEAD -> preferredLeader = member;
+            case ADD_VOTER -> members.put(member, new Slot(false, false, version));
+            case ADD_LEARNER -> members.put(member, new Slot(false, true, version));
+            case PROMOTE -> slot(member).learner = false;
+            case REMOVE -> {
+                members.remove(member);
+                removed.add(member);
+            }
+            case UPGRADE -> changeVersion(version.next());
+            case DOWNGRADE -> {
+                downgrading = true;
+                changeVersion(version.previous());
+            }
+            case BACKUP, COPY_BACKEND -> backup = version;
+            case FILL, EXPIRE, DEFRAG, INSPECT -> {}
+        }
+    }
+
+    /// A Cetera member presents the cluster version, so its counterpart runs that release.
+    private void changeVersion(Release target) {
+        version = target;
+        for (Slot slot : members.values()) {
+            if (Server.CETERA.equals(slot.server)) {
+                slot.reference = target;
+            }
+        }
+    }
+
+    private Release restoredVersion(Launch launch) {
+        return launch.servers().values().stream()
+                .map(Server::go)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(Objects.requireNonNull(backup));
+    }
+
+    private boolean isSteady() {
+        return !provisional && !downgrading && running().size() == members.size();
+    }
+
+    private boolean isStopped(int member) {
+        return hasStarted(member) && !isRunning(member);
+    }
+
+    private boolean isMember(long id) {
+        return id > 0 && id <= MAX_MEMBERS && members.containsKey((int) id);
+    }
+
+    private boolean isTaken(String url) {
+        return members.keySet().stream().map(Placeholders::peerUrl).anyMatch(url::equals);
+    }
+
+    private int voters() {
+        return members.size() - learners().size();
+    }
+
+    private static boolean isQuorum(int available, int voters) {
+        return available > voters / 2;
+    }
+
+    private Slot slot(int member) {
+        return Objects.requireNonNull(members.get(member));
+    }
+
+    private List<Integer> select(Predicate<Slot> condition) {
+        return members.entrySet().stream()
+                .filter(entry -> condition.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

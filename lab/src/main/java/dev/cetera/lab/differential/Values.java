@@ -1,0 +1,100 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Random;
+
+/// Random field values, from small sets so that requests collide, with the extreme ones among them. Not thread-safe.
+final class Values {
+    static final ByteString ALL = bytes("\0");
+
+    private static final List<String> KEYS = List.of("/app/1", "/app/2", "/app/3", "/data/1", "/data/9", "/z", "a");
+    private static final List<String> ODD_KEYS = List.of("", "\0", "\377", "\377\377", "/app/", "/app0", "/app/1\0");
+    private static final List<String> PREFIXES = List.of("/app/", "/data/", "/");
+    private static final List<Long> EXTREMES =
+            List.of(-1L, -2L, Long.MIN_VALUE, Long.MAX_VALUE, Long.MAX_VALUE - 1, 1L << 31, 1L << 32);
+
+    record Range(ByteString key, ByteString end) {}
+
+    private final Random random;
+
+    /// An estimate of the store's revision.
+    private int revision = 1;
+
+    Values(Random random) {
+        this.random = random;
+    }
+
+    /// One byte for each character.
+    static ByteString bytes(String text) {
+        return ByteString.copyFrom(text, StandardCharsets.ISO_8859_1);
+    }
+
+    static Range prefix(String prefix) {
+        int last = prefix.length() - 1;
+        return new Range(bytes(prefix), bytes(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1)));
+    }
+
+    boolean percent(int chance) {
+        return random.nextInt(100) < chance;
+    }
+
+    int below(int bound) {
+        return random.nextInt(bound);
+    }
+
+    /// From `least` to `most`, both included.
+    int between(int least, int most) {
+        return least + random.nextInt(most - least + 1);
+    }
+
+    <T> T oneOf(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    ByteString key() {
+        return bytes(oneOf(percent(8) ? ODD_KEYS : KEYS));
+    }
+
+    /// A single key, a prefix, an open range, or two keys in any order, which may give an empty or inverted range.
+    Range range() {
+        return switch (below(10)) {
+            case 0, 1, 2, 3 -> new Range(key(), ByteString.EMPTY);
+            case 4, 5 -> prefix(oneOf(PREFIXES));
+            case 6 -> new Range(percent(50) ? ALL : key(), ALL);
+            default -> new Range(key(), key());
+        };
+    }
+
+    ByteString value() {
+        return bytes(oneOf(List.of("", "1", "2", "10", "x", "\0", "\377")));
+    }
+
+    long extreme() {
+        return oneOf(EXTREMES);
+    }
+
+    long smallNumber() {
+        return percent(12) ? extreme() : below(4);
+    }
+
+    /// Notes a request that may have raised the revision.
+    void countWrite() {
+        revision += percent(50) ? 1 : 0;
+    }
+
+    /// Mostly a past revision; also a future or an impossible one.
+    long revision() {
+        return percent(12) ? extreme() : below(revision + 3);
+    }
+
+    long leaseId() {
+        return percent(8) ? extreme() : between(1, 4);
+    }
+
+    /// A value of an enum with `count` constants, or rarely a number outside of it.
+    int constant(int count) {
+        return percent(2) ? oneOf(List.of(count, 99, -1)) : below(count);
+    }
+}

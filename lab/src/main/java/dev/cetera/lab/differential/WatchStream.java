@@ -1,0 +1,76 @@
+package dev.cetera.lab.differential;
+
+import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.WatchGrpc;
+import dev.cetera.api.etcdserverpb.WatchRequest;
+import dev.cetera.api.etcdserverpb.WatchResponse;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// A stream with one watcher. It records events one by one, because their batching depends on timing.
+///
+/// gRPC's threads write the records; one other thread uses the stream.
+final class WatchStream implements AutoCloseable {
+    private final AtomicReference<@Nullable Outcome> first = new AtomicReference<>();
+    private final List<String> received = new CopyOnWriteArrayList<>();
+    private final ClientCallStreamObserver<WatchRequest> requests;
+
+    WatchStream(Channel channel, WatchRequest create) {
+        requests = (ClientCallStreamObserver<WatchRequest>)
+                WatchGrpc.newStub(channel).watch(new StreamObserver<>() {
+                    @Override
+                    public void onNext(WatchResponse response) {
+                        if (!first.compareAndSet(null, Outcome.of(response))) {
+                            record(response);
+                        }
+                    }
+
+                    @Override
+                    public void onError(Throwable error) {
+                        end(Outcome.of(Status.fromThrowable(error)));
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        end(Outcome.of(Status.OK));
+                    }
+                });
+        requests.onNext(create);
+    }
+
+    private void record(WatchResponse response) {
+        response.getEventsList().forEach(event -> received.add(ScriptFormat.print(event)));
+        if (response.getCanceled()) {
+            Message cancellation = Messages.without(response, "header");
+            received.add(ScriptFormat.print(cancellation));
+        }
+    }
+
+    private void end(Outcome outcome) {
+        if (!first.compareAndSet(null, outcome)) {
+            received.add(outcome.toString());
+        }
+    }
+
+    /// The response to the create request; null until it has arrived.
+    @Nullable
+    Outcome first() {
+        return first.get();
+    }
+
+    /// All that followed the first response.
+    List<String> received() {
+        return List.copyOf(received);
+    }
+
+    @Override
+    public void close() {
+        requests.cancel("the comparison has ended", null);
+    }
+}
