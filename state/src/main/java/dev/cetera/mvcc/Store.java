@@ -276,7 +276,7 @@ public final class Store {
 
     /// The hash over all changes up to a revision.
     ///
-    /// @param revision 0 or less for the current one
+    /// @param revision 0 for the current one. A negative one covers no change, as in etcd.
     public Outcome<KvHash> hashKv(long revision) throws IOException {
         return hashKv(revision, false);
     }
@@ -287,7 +287,7 @@ public final class Store {
     public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
         while (true) {
             var now = view;
-            var at = revision <= 0 ? now.revision() : revision;
+            var at = revision == 0 ? now.revision() : revision;
             if (at > now.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
             }

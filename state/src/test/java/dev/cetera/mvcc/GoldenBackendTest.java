@@ -69,6 +69,8 @@ class GoldenBackendTest {
         var store = Store.restore(open("rich-3.3.db")).store();
         assertThat(store.hashKv(9)).isEqualTo(new Outcome.Refused<KvHash>(Refusal.COMPACTED));
         assertThat(store.hashKv(15)).isEqualTo(new Outcome.Refused<KvHash>(Refusal.FUTURE_REVISION));
+        // etcd hashes only the bucket's name for a negative revision.
+        assertThat(((Outcome.Done<KvHash>) store.hashKv(-2)).value().hash()).isEqualTo(1084519789);
     }
 
     @Test

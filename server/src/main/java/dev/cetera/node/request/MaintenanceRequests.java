@@ -129,7 +129,7 @@ final class MaintenanceRequests {
     ///     as compacted, which makes that member skip this one.
     void hashKv(long revision, boolean forPeer, Callback<HashKVResponse> callback) {
         // Whoever asks for the hash of now learns only from the header when that was.
-        boolean current = revision <= 0;
+        boolean current = revision == 0;
         keyHashes.later(callback, () -> {
             long began = engine.time().nanos();
             var hash = engine.machine().hashKv(revision);
