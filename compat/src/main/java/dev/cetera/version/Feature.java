@@ -161,6 +161,12 @@ public enum Feature {
     /// A watch with a negative start revision is rejected.
     NEGATIVE_WATCH_REVISION_REJECTED(since("3.4.0")),
 
+    /// The rejection of a watch with an empty range has a reason.
+    EMPTY_WATCH_RANGE_REASON(since("3.4.0")),
+
+    /// An invalid token is ignored while authentication is disabled.
+    TOKEN_IGNORED_WITHOUT_AUTH(since("3.4.0")),
+
     /// Alarm responses have a header.
     ALARM_HEADER(since("3.5.0")),
 

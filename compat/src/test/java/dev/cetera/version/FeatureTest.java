@@ -99,6 +99,8 @@ class FeatureTest {
             Map.entry(Feature.PUBLIC_AUTH_STATUS, "-3.6.0 +3.7.0 +3.7.1"),
             Map.entry(Feature.CODED_AUTH_ERRORS, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.CODED_MAINTENANCE_ERRORS, "-3.5.0 +3.6.0 +3.7.1"),
+            Map.entry(Feature.EMPTY_WATCH_RANGE_REASON, "-3.3.0 +3.4.0 +3.7.1"),
+            Map.entry(Feature.TOKEN_IGNORED_WITHOUT_AUTH, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.NEGATIVE_WATCH_REVISION_REJECTED, "-3.3.0 +3.4.0 +3.7.1"),
             Map.entry(Feature.ALARM_HEADER, "-3.4.0 +3.5.0 +3.7.1"),
             Map.entry(Feature.ROOT_ROLE_PERMISSION, "-3.5.0 +3.6.0 +3.7.1"),

@@ -78,7 +78,8 @@ public interface Node extends PeerRequestHandler {
 
     /// Resolves a token to the caller it was issued to.
     ///
-    /// @param callback fails with `INVALID_TOKEN` if the token is not valid
+    /// @param callback fails with `INVALID_TOKEN` if the token is not valid. From release 3.4 on, the caller is
+    ///     anonymous instead while authentication is disabled.
     void identify(String token, Callback<Caller> callback);
 
     /// Checks a password and issues a token.

@@ -58,7 +58,7 @@ final class Authenticator {
     void identify(String token, Callback<Caller> callback) {
         long index = tokenProvider.knownFrom(token);
         if (index < 0) {
-            callback.refused(Refusal.INVALID_TOKEN);
+            handleInvalidToken(callback);
         } else if (index <= engine.appliedIndex()) {
             readAtIndex(token, index, callback);
         } else {
@@ -92,12 +92,21 @@ final class Authenticator {
     private void read(String token, Callback<Caller> callback) {
         var claim = tokenProvider.read(token);
         if (claim == null) {
-            callback.refused(Refusal.INVALID_TOKEN);
+            handleInvalidToken(callback);
         } else {
             callback.done(
                     claim.revision() == TokenProvider.ANY_REVISION
                             ? new Caller.User(claim.user())
                             : new Caller.UserAtRevision(claim.user(), claim.revision()));
+        }
+    }
+
+    /// Clients keep sending their tokens after authentication has been disabled, which invalidates them.
+    private void handleInvalidToken(Callback<Caller> callback) {
+        if (!rights.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(engine.release())) {
+            callback.done(new Caller.Anonymous());
+        } else {
+            callback.refused(Refusal.INVALID_TOKEN);
         }
     }
 

@@ -11,8 +11,7 @@ import java.util.Set;
 /// Specifies when each method requires an authenticated caller. A method that is not listed cannot be served, so every
 /// new method needs an explicit policy.
 enum AuthPolicy {
-    /// A token is looked at always: one that is not good is refused even while access control is off, as in
-    /// etcd.
+    /// A token is always resolved. At release 3.3, an invalid one is refused even while authentication is disabled.
     ALWAYS,
     /// As [#ALWAYS], and refused in the words of the maintenance service.
     RAW,

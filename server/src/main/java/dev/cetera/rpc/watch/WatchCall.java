@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A half-close by the client is ignored: events flow until the call is cancelled.
 final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
+    private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
     private static final String TOO_MANY =
             "rpc error: code = ResourceExhausted desc = etcdserver: too many watchers; cancel some, or raise -Xmx";
 
@@ -124,6 +125,9 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             var why = refuses(known, spec.range());
             if (why != null) {
                 hub.refuse(open, reason(why));
+            } else if (spec.range().isEmpty()
+                    && Feature.EMPTY_WATCH_RANGE_REASON.in(watching.member().release())) {
+                hub.refuse(open, EMPTY_RANGE);
             } else if (!watching.memory().admits(open, spec)) {
                 hub.refuse(open, TOO_MANY);
             } else {

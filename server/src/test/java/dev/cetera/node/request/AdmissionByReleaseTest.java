@@ -83,6 +83,18 @@ class AdmissionByReleaseTest {
     }
 
     @Test
+    void anInvalidTokenIsIgnoredUntilAuthenticationIsEnabled() throws Exception {
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+        for (String token : new String[] {"forged", "forged.1"}) {
+            assertThat(member.call("KV/Put", put, AuthFixture.bearing(token)).text())
+                    .isEmpty();
+        }
+        member.enable();
+        assertThat(member.call("KV/Put", put, AuthFixture.bearing("forged")).text())
+                .isEqualTo(Refusal.INVALID_TOKEN.text());
+    }
+
+    @Test
     void statusNeedsRootAndMemberListAUser() throws Exception {
         member.user("u", null, "", "");
         member.enable();

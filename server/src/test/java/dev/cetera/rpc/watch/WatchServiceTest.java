@@ -14,6 +14,7 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.rpc.watch.WatchTestHistory.Op;
 import dev.cetera.watch.WatchLimits;
+import dev.cetera.version.Version;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -213,6 +214,21 @@ class WatchServiceTest {
             client.create(key("old").setStartRevision(5));
             assertThat(client.next()).isEqualTo(created(10, 3));
             assertThat(client.next().getEvents(0).getKv().getModRevision()).isEqualTo(5);
+        }
+    }
+
+    @Test
+    void anEmptyRangeIsRefusedWithAReasonFromRelease34() throws Exception {
+        try (var server = WatchTestServer.start()) {
+            server.present(new Version(3, 4, 0));
+            var client = server.open();
+            client.create(range("b", "a"));
+            assertThat(client.next())
+                    .isEqualTo(response(1, -1)
+                            .setCreated(true)
+                            .setCanceled(true)
+                            .setCancelReason("mvcc: watcher range is empty")
+                            .build());
         }
     }
 

@@ -48,6 +48,7 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
     final WatchLoop loop;
     final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
     volatile boolean led = true;
+    private volatile Version release = Releases.DEFAULT;
     final TestServer server;
     private final ManagedChannel channel;
 
@@ -156,9 +157,13 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         callback.done(new Caller.User(token));
     }
 
+    void present(Version other) {
+        release = other;
+    }
+
     @Override
     public Version release() {
-        return Releases.DEFAULT;
+        return release;
     }
 
     @Override
