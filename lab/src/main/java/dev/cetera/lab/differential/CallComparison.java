@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ final class CallComparison {
     }
 
     private final Topology topology;
-    private final boolean usesJwt;
+    private final Set<Script.Option> options;
     private final Deployment mixed;
     private final Deployment reference;
     private final AtomicReference<Facts> facts;
@@ -44,13 +45,13 @@ final class CallComparison {
 
     CallComparison(
             Topology topology,
-            boolean usesJwt,
+            Set<Script.Option> options,
             Deployment mixed,
             Deployment reference,
             AtomicReference<Facts> facts,
             Report report) {
         this.topology = topology;
-        this.usesJwt = usesJwt;
+        this.options = options;
         this.mixed = mixed;
         this.reference = reference;
         this.facts = facts;
@@ -73,7 +74,7 @@ final class CallComparison {
                 call,
                 topology,
                 facts(),
-                usesJwt,
+                options,
                 read -> reference
                         .client()
                         .send(call.member(), token.reference(), new Request("Txn", read))
@@ -88,7 +89,16 @@ final class CallComparison {
             compareWatch(situation, create, token);
             return false;
         }
-        Outcome actual = send(mixed, call, token.mixed());
+        Outcome actual;
+        try {
+            actual = send(mixed, call, token.mixed());
+        } catch (ReplayException failure) {
+            if (!plan.harmful()) {
+                // Shows whether etcd alone fails in the same way.
+                var _ = send(reference, call, token.reference());
+            }
+            throw failure;
+        }
         KnownDifference refusal = plan.explainRefusal(actual);
         if (refusal != null) {
             report.count(refusal);

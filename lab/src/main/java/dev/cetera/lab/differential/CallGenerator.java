@@ -22,6 +22,7 @@ final class CallGenerator {
     private final boolean usesAuth;
     private final boolean usesAlarms;
     private final boolean sharesTokens;
+    private final boolean smallQuota;
 
     /// A guess, because the generator does not see responses.
     private boolean authEnabled;
@@ -29,13 +30,14 @@ final class CallGenerator {
     CallGenerator(Values values, Topology topology) {
         this.values = values;
         this.topology = topology;
-        this.kv = new KvRequests(values);
         this.auth = new AuthRequests(values);
         this.leases = new LeaseRequests(values);
         this.admin = new AdminRequests(values);
         this.usesAuth = values.percent(70);
         this.usesAlarms = values.percent(50);
         this.sharesTokens = values.percent(50);
+        this.smallQuota = usesAlarms && values.percent(50);
+        this.kv = new KvRequests(values, smallQuota);
     }
 
     /// Returns about `count` calls for a cluster that has a quorum.
@@ -65,8 +67,8 @@ final class CallGenerator {
         return calls;
     }
 
-    boolean usesAlarms() {
-        return usesAlarms;
+    boolean needsSmallQuota() {
+        return smallQuota;
     }
 
     Call asRoot(Request request) {
@@ -96,9 +98,19 @@ final class CallGenerator {
             } else {
                 request = choice < 84 ? admin.next() : auth.next();
             }
-            int member = values.oneOf(values.percent(25) ? topology.running() : topology.runningVoters());
+            int member = entry(request);
             calls.add(new Call(member, caller(member, choice < 74 ? 30 : 75), request.rpc(), request.message()));
         }
+    }
+
+    /// A read at a Go member involves no Cetera member, so reads enter at Cetera more often.
+    private int entry(Request request) {
+        List<Integer> members = values.percent(25) ? topology.running() : topology.runningVoters();
+        List<Integer> cetera = members.stream()
+                .filter(member -> topology.server(member).isCetera())
+                .toList();
+        boolean atCetera = !cetera.isEmpty() && values.percent(request.rpc().isReadOnly() ? 80 : 25);
+        return values.oneOf(atCetera ? cetera : members);
     }
 
     private Caller caller(int member, int percentRoot) {

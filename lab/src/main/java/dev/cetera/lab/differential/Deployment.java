@@ -127,7 +127,8 @@ final class Deployment implements AutoCloseable {
                 return require(via, AdminRequests.add(Placeholders.peerUrl(member), learner));
             }
             case PROMOTE -> {
-                return promote(member, via);
+                // etcd 3.4.23 forwards a promotion without its token.
+                return promote(member, topology.version().since(Release.V3_5) ? via : topology.leader());
             }
             case REMOVE -> {
                 processes.expectExit(member);

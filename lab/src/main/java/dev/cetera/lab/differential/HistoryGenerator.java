@@ -54,7 +54,7 @@ final class HistoryGenerator {
         if (initial.since(Release.V3_4) && values.percent(20)) {
             options.add(Option.JWT);
         }
-        if (calls.usesAlarms() && values.percent(50)) {
+        if (calls.needsSmallQuota()) {
             options.add(Option.SMALL_QUOTA);
         }
         if (values.percent(40)) {

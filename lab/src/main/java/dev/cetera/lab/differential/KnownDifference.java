@@ -14,7 +14,10 @@ import dev.cetera.api.etcdserverpb.AuthRoleAddRequest;
 import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
+import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
+import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.lab.differential.Rule.Answered;
@@ -127,10 +130,83 @@ enum KnownDifference {
                     "invalid auth management"),
             new Refused(
                     s -> s.anyBefore(V3_4) && s.has(Permission.class, KnownDifference::coversNoKey),
-                    "invalid auth management"));
+                    "invalid auth management")),
+
+    CREDENTIALS_FIRST(
+            "Invalid request with an invalid token; invalid `member add` without root",
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && mixed.failedWith(s.is("MemberAdd") ? Errors.DENIED : "invalid auth token")
+                    && go.failedWith(Errors.INVALID))),
+
+    TRANSFER_TO_NON_MEMBER(
+            "MoveLeader to a non-member",
+            new Harmful(
+                    s -> s.anyBefore(V3_4)
+                            && s.call().member() == s.topology().leader()
+                            && s.has(
+                                    MoveLeaderRequest.class,
+                                    move -> move.getTargetID() != s.topology().leader()),
+                    "bad leader transferee")),
+
+    LEARNER_AT_3_3(
+            "`member add --learner`, `member promote` below cluster version 3.4",
+            new Harmful(
+                    s -> s.anyBefore(V3_4)
+                            && (s.is("MemberPromote") || s.has(MemberAddRequest.class, MemberAddRequest::getIsLearner)),
+                    "learners need cluster version")),
+
+    FORWARDED_PROMOTION(
+            "`member promote` at a follower, with auth enabled",
+            new Skipped(s -> s.is("MemberPromote")
+                    && s.anyBefore(V3_5)
+                    && s.facts().authEnabled()
+                    && s.call().member() != s.topology().leader())),
+
+    ANONYMOUS_ADMINISTRATION(
+            "Change of users or roles without a token",
+            new Answered((s, mixed, go) -> s.entryBefore(V3_4)
+                    && mixed.failedWith("user name is empty")
+                    && go.failedWith("user name not found"))),
+
+    CHOSEN_WATCH_ID(
+            "Client-chosen `watch_id`",
+            new Skipped(s -> s.entersAtCetera()
+                    && s.entryBefore(V3_4)
+                    && s.has(WatchCreateRequest.class, create -> create.getWatchId() != 0))),
+
+    TOKEN_WITHOUT_AUTH(
+            "Invalid token while authentication is disabled, at release 3.4",
+            new Skipped(s -> s.entersAtCetera()
+                    && s.entryBefore(V3_5)
+                    && !s.entryBefore(V3_4)
+                    && !s.facts().authEnabled()
+                    && !s.call().caller().equals(Caller.ANONYMOUS))),
+
+    OVERSIZED_PUT_OVER_QUOTA(
+            "Put above the request size limit and the quota",
+            new Refused(
+                    s -> s.options().contains(Script.Option.SMALL_QUOTA)
+                            && s.has(PutRequest.class, Placeholders::isLarge),
+                    "request is too large|" + Errors.DENIED)),
+
+    LATER_METHODS(
+            "Method of a later release",
+            new Answered((s, _, go) -> s.entersAtCetera()
+                    && s.is("RangeStream", "AuthStatus", "Downgrade", "MemberPromote")
+                    && go.failedWith("^UNIMPLEMENTED: unknown method"))),
+
+    LATER_STATUS_FIELDS(
+            "Status fields of a later release",
+            new Answered((s, mixed, go) -> s.is("Status")
+                    && s.entryBefore(V3_4)
+                    && equalWithout(mixed, go, "raftAppliedIndex", "dbSizeInUse", "errors")));
 
     private static final class Errors {
         static final String DENIED = "permission denied|user name is empty|" + Client.STALE_TOKEN;
+
+        /// The errors that etcd finds in a request before it looks at the token.
+        static final String INVALID = "is (not )?provided|duplicate key|too many operations|invalid sort option"
+                + "|key not found|larger than max|URLs are invalid|space exceeded|RangeStream does not support";
     }
 
     private final String documentedCase;
@@ -148,6 +224,11 @@ enum KnownDifference {
 
     List<Rule> rules() {
         return rules;
+    }
+
+    private static boolean equalWithout(Outcome one, Outcome other, String... fields) {
+        return one.map(response -> Messages.without(response, fields))
+                .equals(other.map(response -> Messages.without(response, fields)));
     }
 
     private static boolean hasUnknownSortOption(RangeRequest range) {

@@ -21,9 +21,11 @@ final class KvRequests {
     private static final int MAX_TXN_OPS = 128;
 
     private final Values values;
+    private final boolean smallQuota;
 
-    KvRequests(Values values) {
+    KvRequests(Values values, boolean smallQuota) {
         this.values = values;
+        this.smallQuota = smallQuota;
     }
 
     Request next() {
@@ -62,9 +64,10 @@ final class KvRequests {
         return put.build();
     }
 
-    /// A put above the request size limit, or above that and gRPC's.
+    /// A put above the small quota, above the request size limit, or above gRPC's limit too.
     private PutRequest largePut() {
-        ByteString value = Placeholders.largeValue(values.oneOf(List.of(1_600_000, 2_200_000)));
+        int length = smallQuota && values.percent(75) ? 1_550_000 : values.oneOf(List.of(1_600_000, 2_200_000));
+        ByteString value = Placeholders.largeValue(length);
         return PutRequest.newBuilder().setKey(values.key()).setValue(value).build();
     }
 

@@ -38,6 +38,10 @@ final class Normalizer {
                         .setClusterId(presence(header.getClusterId()))
                         .setRaftTerm(presence(header.getRaftTerm()))
                         .build();
+            // A member knows the name of an unstarted founder only until it recovers from a snapshot.
+            case Member member
+            when member.getClientURLsCount() == 0 ->
+                member.toBuilder().clearName().build();
             case AuthenticateResponse login -> login.toBuilder().clearToken().build();
             case HashResponse hash -> hash.toBuilder().clearHash().build();
             case SnapshotResponse snapshot ->

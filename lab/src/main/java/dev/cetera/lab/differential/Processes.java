@@ -25,7 +25,10 @@ final class Processes implements AutoCloseable {
     /// A wait that takes longer is a hang, even on a busy machine.
     private static final Duration PATIENCE = Duration.ofSeconds(45);
 
-    private static final Duration POLL = Duration.ofMillis(40);
+    /// Polling takes processor time from the members that it waits for, so the interval grows.
+    private static final Duration FIRST_POLL = Duration.ofMillis(10);
+
+    private static final Duration LONGEST_POLL = Duration.ofMillis(250);
 
     /// A Go panic, or a log line at a level that ends the process, in both log formats.
     private static final Pattern PANIC = Pattern.compile(
@@ -113,12 +116,14 @@ final class Processes implements AutoCloseable {
     /// Waits until `obstacle` returns null. Otherwise it describes why the wait goes on.
     void await(String subject, Supplier<@Nullable String> obstacle) {
         long start = System.nanoTime();
+        long pause = FIRST_POLL.toNanos();
         for (String reason = obstacle.get(); reason != null; reason = obstacle.get()) {
             checkForExit();
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
                 throw failure(Kind.TIMEOUT, subject, reason);
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            LockSupport.parkNanos(pause);
+            pause = Math.min(2 * pause, LONGEST_POLL.toNanos());
         }
     }
 

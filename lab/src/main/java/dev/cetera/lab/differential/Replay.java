@@ -49,8 +49,7 @@ final class Replay {
         this.mixed = mixed;
         this.reference = reference;
         this.facts = facts;
-        boolean usesJwt = script.options().contains(Script.Option.JWT);
-        this.calls = new CallComparison(topology, usesJwt, mixed, reference, facts, report);
+        this.calls = new CallComparison(topology, script.options(), mixed, reference, facts, report);
         this.states = new StateComparison(topology, mixed, reference);
     }
 

@@ -9,13 +9,13 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.differential.Step.Call;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /// A call with all that decides whether a [KnownDifference] applies to it.
 ///
-/// @param usesJwt whether tokens carry an auth revision, which can be outdated
 /// @param readSucceeds tries a read-only transaction in the all-Go cluster, as the caller
-record Situation(Call call, Topology topology, Facts facts, boolean usesJwt, Predicate<TxnRequest> readSucceeds) {
+record Situation(Call call, Topology topology, Facts facts, Set<Script.Option> options, Predicate<TxnRequest> readSucceeds) {
     boolean is(String... methods) {
         return call.rpc().is(methods);
     }
@@ -47,9 +47,9 @@ record Situation(Call call, Topology topology, Facts facts, boolean usesJwt, Pre
         return topology.referenceReleases().last().since(release);
     }
 
-    /// Whether authentication is enabled and the caller may lack a permission.
+    /// Whether authentication is enabled and the caller may lack a permission. Even root's JWT can be outdated.
     boolean mayBeDenied() {
-        return facts.authEnabled() && (usesJwt || !call.caller().isRoot());
+        return facts.authEnabled() && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
     }
 
     boolean isWritingTxn() {
