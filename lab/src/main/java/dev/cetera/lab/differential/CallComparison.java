@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Sends each call to the mixed cluster and then to the all-Go cluster, and compares the outcomes.
+/// Sends each call to both clusters, and compares the outcomes.
 ///
 /// Confined to the thread of its [Replay].
 final class CallComparison {
@@ -68,17 +68,13 @@ final class CallComparison {
             closeWatches();
         }
         Tokens token = tokens(call.caller());
-        prepare(mixed, call);
-        prepare(reference, call);
-        var situation = new Situation(
-                call,
-                topology,
-                facts(),
-                options,
-                read -> reference
-                        .client()
-                        .send(call.member(), token.reference(), new Request("Txn", read))
-                        .succeeded());
+        var situation = new Situation(call, topology, facts(), options, read -> {
+            prepare(reference, call);
+            return reference
+                    .client()
+                    .send(call.member(), token.reference(), new Request("Txn", read))
+                    .succeeded();
+        });
         Plan plan = Plan.of(situation);
         if (plan.skippedFor() != null) {
             report.count(plan.skippedFor());
@@ -89,28 +85,25 @@ final class CallComparison {
             compareWatch(situation, create, token);
             return false;
         }
-        Outcome actual;
-        try {
-            actual = send(mixed, call, token.mixed());
-        } catch (ReplayException failure) {
-            if (!plan.harmful()) {
-                // Shows whether etcd alone fails in the same way.
-                var _ = send(reference, call, token.reference());
+        Both<Outcome> outcomes;
+        if (plan.refusals().isEmpty()) {
+            outcomes = Both.run(() -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));
+        } else {
+            Outcome actual = send(mixed, call, token.mixed());
+            KnownDifference refusal = plan.explainRefusal(actual);
+            if (refusal != null) {
+                report.count(refusal);
+                dropStaleToken(call, actual);
+                return false;
             }
-            throw failure;
+            report.setHarmfulCallAdmitted(plan.harmful());
+            outcomes = new Both<>(actual, send(reference, call, token.reference()));
         }
-        KnownDifference refusal = plan.explainRefusal(actual);
-        if (refusal != null) {
-            report.count(refusal);
-            dropStaleToken(call, actual);
-            return false;
-        }
-        report.setHarmfulCallAdmitted(plan.harmful());
-        Outcome expected = send(reference, call, token.reference());
-        if (!agree(situation, actual, expected) && !call.rpc().isReadOnly()) {
+        if (!agree(situation, outcomes.mixed(), outcomes.reference())
+                && !call.rpc().isReadOnly()) {
             return true;
         }
-        followUp(call, actual, expected);
+        followUp(call, outcomes.mixed(), outcomes.reference());
         return plan.harmful();
     }
 
@@ -134,7 +127,8 @@ final class CallComparison {
         cluster.client().catchUp(call.member());
     }
 
-    private static Outcome send(Deployment cluster, Call call, @Nullable String token) {
+    private Outcome send(Deployment cluster, Call call, @Nullable String token) {
+        prepare(cluster, call);
         if (call.rpc().is("Observe")) {
             // Without a leader it would wait for one.
             Outcome leader = cluster.client().send(call.member(), token, new Request("Leader", call.request()));
@@ -147,6 +141,8 @@ final class CallComparison {
 
     private void compareWatch(Situation situation, WatchRequest create, Tokens token) {
         int member = situation.call().member();
+        prepare(mixed, situation.call());
+        prepare(reference, situation.call());
         var inMixed = new WatchStream(mixed.client().channel(member, token.mixed()), create);
         var inReference = new WatchStream(reference.client().channel(member, token.reference()), create);
         Outcome actual = awaitCreation(mixed, inMixed);

@@ -136,7 +136,16 @@ final class Client implements AutoCloseable {
         return outcome;
     }
 
-    /// Null if authentication is disabled, or if root cannot log in; the request then shows the error.
+    /// As [#attempt], as root. If the token is stale, the next attempt has a new one.
+    Outcome attemptAsRoot(int member, Request request) {
+        Outcome outcome = attempt(member, rootToken(member), request);
+        if (outcome.failedWith(STALE_TOKEN)) {
+            rootTokens.remove(member);
+        }
+        return outcome;
+    }
+
+    /// Null if authentication is disabled.
     @Nullable
     String rootToken(int member) {
         if (!facts.get().authEnabled()) {

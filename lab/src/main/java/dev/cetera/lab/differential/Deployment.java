@@ -334,7 +334,7 @@ final class Deployment implements AutoCloseable {
     }
 
     private Outcome moveLeader(int leader, int target) {
-        return client.attempt(leader, client.rootToken(leader), AdminRequests.moveLeader(target));
+        return client.attemptAsRoot(leader, AdminRequests.moveLeader(target));
     }
 
     private String versionField() {

@@ -64,7 +64,7 @@ public final class DifferentialCommand implements Callable<Integer> {
     private Path dir = Path.of(System.getProperty("java.io.tmpdir"));
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         require((release == null) != (script == null), "expected either --release or --script");
         require(seeds == null || minutes == null, "expected either --seeds or --minutes");
         require(seeds == null || seeds > 0, "--seeds " + seeds + ": expected at least 1");
@@ -87,10 +87,10 @@ public final class DifferentialCommand implements Callable<Integer> {
     }
 
     private interface Histories {
-        void runWith(Runner runner) throws IOException, InterruptedException;
+        void runWith(Runner runner) throws IOException;
     }
 
-    private int run(Histories histories) throws IOException, InterruptedException {
+    private int run(Histories histories) throws IOException {
         Path root = Files.createTempDirectory(dir, "cetera-differential-");
         var runner = new Runner(program(), root, duration(shrinkMinutes), command().getOut());
         histories.runWith(runner);
@@ -109,7 +109,7 @@ public final class DifferentialCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void runSeeds(Runner runner, Release goRelease) throws IOException, InterruptedException {
+    private void runSeeds(Runner runner, Release goRelease) throws IOException {
         long start = System.nanoTime();
         for (long i = 0; i < count(); i++) {
             Verdict verdict =

@@ -1,5 +1,6 @@
 package dev.cetera.lab.differential;
 
+import static dev.cetera.lab.differential.Release.V3_3;
 import static dev.cetera.lab.differential.Release.V3_4;
 import static dev.cetera.lab.differential.Release.V3_5;
 import static dev.cetera.lab.differential.Release.V3_6;
@@ -93,8 +94,8 @@ enum KnownDifference {
 
     UNCHECKED_TXN_PARTS(
             "Nested transactions; `prev_kv` and `lease` of a put in a transaction",
-            new Harmful(s -> s.anyBefore(V3_5) && s.anySince(V3_4) && hasUncheckedParts(s), Errors.DENIED),
-            new Refused(s -> s.anyBefore(V3_4) && hasUncheckedParts(s), Errors.DENIED)),
+            new Harmful(s -> s.spans(V3_5) && hasUncheckedParts(s), Errors.DENIED),
+            new Refused(s -> s.anyBefore(V3_5) && hasUncheckedParts(s), Errors.DENIED)),
 
     OPEN_CALLS(
             "Compact, Alarm, MoveLeader, lease RPCs",
@@ -126,10 +127,10 @@ enum KnownDifference {
     EMPTY_PERMISSION(
             "Permission that covers no key",
             new Harmful(
-                    s -> s.anyBefore(V3_5) && s.anySince(V3_4) && s.has(Permission.class, KnownDifference::coversNoKey),
+                    s -> s.spans(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
                     "invalid auth management"),
             new Refused(
-                    s -> s.anyBefore(V3_4) && s.has(Permission.class, KnownDifference::coversNoKey),
+                    s -> s.anyBefore(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
                     "invalid auth management")),
 
     CREDENTIALS_FIRST(
@@ -170,15 +171,32 @@ enum KnownDifference {
 
     CHOSEN_WATCH_ID(
             "Client-chosen `watch_id`",
-            new Skipped(s -> s.entersAtCetera()
-                    && s.entryBefore(V3_4)
+            new Skipped(s -> s.entersAtCeteraOf(V3_3)
                     && s.has(WatchCreateRequest.class, create -> create.getWatchId() != 0))),
 
+    NEGATIVE_WATCH_REVISION(
+            "Watch from a negative revision",
+            new Skipped(s -> s.entersAtCeteraOf(V3_4)
+                    && s.has(WatchCreateRequest.class, create -> create.getStartRevision() < 0))),
+
+    OPEN_STATUS(
+            "Status and MemberList, with auth enabled",
+            new Refused(
+                    s -> s.entersAtCeteraOf(V3_4) && s.is("Status", "MemberList") && s.facts().authEnabled(),
+                    Errors.DENIED)),
+
+    LONG_PASSWORD(
+            "Password over 72 bytes, with Go members",
+            new Harmful(s -> s.spans(V3_5) && s.newPassword().length() > 72, "password length exceeds"),
+            new Refused(s -> s.anyBefore(V3_5) && s.newPassword().length() > 72, "password length exceeds")),
+
+    PASSWORD_DURING_UPGRADE(
+            "Password that is set at a 3.5 member beside 3.4 members",
+            new Skipped(s -> s.spans(V3_5) && s.is("UserAdd", "UserChangePassword"))),
+
     TOKEN_WITHOUT_AUTH(
-            "Invalid token while authentication is disabled, at release 3.4",
-            new Skipped(s -> s.entersAtCetera()
-                    && s.entryBefore(V3_5)
-                    && !s.entryBefore(V3_4)
+            "Invalid token while auth is disabled",
+            new Skipped(s -> s.entersAtCeteraOf(V3_4)
                     && !s.facts().authEnabled()
                     && !s.call().caller().equals(Caller.ANONYMOUS))),
 

@@ -14,16 +14,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a script on a mixed cluster and an all-Go cluster in lockstep.
 ///
 /// The all-Go cluster is the oracle only while its own members agree and run. If they do not, the history has met a
-/// bug of etcd, and ends without a verdict. Confined to one thread; life-cycle steps use a second one.
+/// bug of etcd, and ends without a verdict. Confined to one thread; each step uses a second one for the mixed cluster.
 final class Replay {
     private static final int CALLS_BETWEEN_COMPARISONS = 60;
 
@@ -54,7 +51,7 @@ final class Replay {
     }
 
     /// Leaves the time of each step, and the members' logs and data, in `directory`, and no process running.
-    static Report run(Script script, Program cetera, Path directory) throws IOException, InterruptedException {
+    static Report run(Script script, Program cetera, Path directory) throws IOException {
         Path jwtKey = Files.writeString(Files.createDirectories(directory).resolve("jwt.key"), "test-secret".repeat(4));
         var programs = new Programs(cetera, script.options(), jwtKey);
         var topology = new Topology(script.release(), script.founders());
@@ -67,7 +64,7 @@ final class Replay {
         }
     }
 
-    private Report run(List<Step> steps, PrintWriter trace) throws IOException, InterruptedException {
+    private Report run(List<Step> steps, PrintWriter trace) {
         try {
             for (step = 0; step < steps.size(); step++) {
                 report.beginStep(step);
@@ -84,7 +81,7 @@ final class Replay {
         return report;
     }
 
-    private void perform(Step next) throws IOException, InterruptedException {
+    private void perform(Step next) {
         if (next instanceof Call call) {
             if (calls.compare(call) || step - lastAgreement > CALLS_BETWEEN_COMPARISONS) {
                 compareStates();
@@ -124,24 +121,14 @@ final class Replay {
         }
     }
 
-    private void performInBoth(Step next) throws IOException, InterruptedException {
-        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<String> inMixed = executor.submit(() -> mixed.perform(next));
-            String expected = reference.perform(next);
-            String actual = inMixed.get();
-            if (!actual.equals(expected)) {
-                String text = ScriptFormat.print(next);
-                report.add(new Finding(
-                        Finding.Kind.RESPONSE,
-                        text.split(" ", -1)[0],
-                        text + "\n  mixed: " + actual + "\n  all-Go: " + expected));
-            }
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException io -> throw io;
-                case RuntimeException unchecked -> throw unchecked;
-                case null, default -> throw new IllegalStateException(e);
-            }
+    private void performInBoth(Step next) {
+        Both<String> reports = Both.run(() -> mixed.perform(next), () -> reference.perform(next));
+        if (!reports.mixed().equals(reports.reference())) {
+            String text = ScriptFormat.print(next);
+            report.add(new Finding(
+                    Finding.Kind.RESPONSE,
+                    text.split(" ", -1)[0],
+                    text + "\n  mixed: " + reports.mixed() + "\n  all-Go: " + reports.reference()));
         }
     }
 

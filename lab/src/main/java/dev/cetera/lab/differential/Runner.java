@@ -41,7 +41,7 @@ final class Runner {
         this.out = out;
     }
 
-    Verdict run(String name, Script script) throws IOException, InterruptedException {
+    Verdict run(String name, Script script) throws IOException {
         long start = System.nanoTime();
         Path files = directory.resolve(name);
         Report report = replay(script, files);
@@ -136,13 +136,10 @@ final class Runner {
                     .anyMatch(entry -> entry.finding().isLike(finding));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
         }
     }
 
-    private Report replay(Script script, Path files) throws IOException, InterruptedException {
+    private Report replay(Script script, Path files) throws IOException {
         Directories.delete(files);
         return Replay.run(script, cetera, files);
     }

@@ -1,6 +1,8 @@
 package dev.cetera.lab.differential;
 
 import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
+import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cetera.api.etcdserverpb.DeleteRangeRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -43,8 +45,22 @@ record Situation(Call call, Topology topology, Facts facts, Set<Script.Option> o
         return topology.referenceReleases().first().before(release);
     }
 
-    boolean anySince(Release release) {
-        return topology.referenceReleases().last().since(release);
+    /// Whether some members run this release or a later one, and some an earlier one.
+    boolean spans(Release release) {
+        return anyBefore(release) && topology.referenceReleases().last().since(release);
+    }
+
+    boolean entersAtCeteraOf(Release presented) {
+        return entersAtCetera() && !entryBefore(presented) && entryBefore(presented.next());
+    }
+
+    /// The password that the call sets; empty if it sets none.
+    String newPassword() {
+        return switch (request()) {
+            case AuthUserAddRequest add -> add.getPassword();
+            case AuthUserChangePasswordRequest change -> change.getPassword();
+            default -> "";
+        };
     }
 
     /// Whether authentication is enabled and the caller may lack a permission. Even root's JWT can be outdated.

@@ -1,6 +1,6 @@
 package dev.cetera.lab.differential;
 
-import com.google.protobuf.Message;
+import dev.cetera.api.etcdserverpb.WatchCancelRequest;
 import dev.cetera.api.etcdserverpb.WatchGrpc;
 import dev.cetera.api.etcdserverpb.WatchRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
@@ -9,8 +9,10 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A stream with one watcher. It records events one by one, because their batching depends on timing.
@@ -18,10 +20,13 @@ import org.jspecify.annotations.Nullable;
 /// gRPC's threads write the records; one other thread uses the stream.
 final class WatchStream implements AutoCloseable {
     private final AtomicReference<@Nullable Outcome> first = new AtomicReference<>();
+    private final AtomicReference<@Nullable String> cancellation = new AtomicReference<>();
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final ClientCallStreamObserver<WatchRequest> requests;
+    private final long startRevision;
 
     WatchStream(Channel channel, WatchRequest create) {
+        startRevision = create.getCreateRequest().getStartRevision();
         requests = (ClientCallStreamObserver<WatchRequest>)
                 WatchGrpc.newStub(channel).watch(new StreamObserver<>() {
                     @Override
@@ -47,8 +52,9 @@ final class WatchStream implements AutoCloseable {
     private void record(WatchResponse response) {
         response.getEventsList().forEach(event -> received.add(ScriptFormat.print(event)));
         if (response.getCanceled()) {
-            Message cancellation = Messages.without(response, "header");
-            received.add(ScriptFormat.print(cancellation));
+            String text = ScriptFormat.print(Messages.without(response, "header"));
+            received.add(text);
+            cancellation.compareAndSet(null, text);
         }
     }
 
@@ -67,6 +73,27 @@ final class WatchStream implements AutoCloseable {
     /// All that followed the first response.
     List<String> received() {
         return List.copyOf(received);
+    }
+
+    boolean startsInThePast() {
+        return startRevision != 0 && startRevision <= creation().getHeader().getRevision();
+    }
+
+    private WatchResponse creation() {
+        return Objects.requireNonNull(first.get()).as(WatchResponse.class);
+    }
+
+    /// Asks the member to cancel the watcher that the first response has created.
+    void cancelWatcher() {
+        long id = creation().getWatchId();
+        requests.onNext(WatchRequest.newBuilder()
+                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+                .build());
+    }
+
+    /// The first response that has cancelled the watcher; empty until it has arrived.
+    List<String> cancellation() {
+        return Stream.ofNullable(cancellation.get()).toList();
     }
 
     @Override

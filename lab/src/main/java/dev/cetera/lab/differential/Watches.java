@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /// The watches that are open in both clusters. They stay open while later calls cause events.
 ///
@@ -13,7 +14,7 @@ final class Watches {
     /// etcd delivers past events at an interval of 100 ms. Until then, two streams are equal because both are empty.
     private static final Duration MINIMUM_AGE = Duration.ofMillis(150);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final Duration POLL = Duration.ofMillis(20);
 
     private record Pair(Call call, WatchStream mixed, WatchStream reference) {}
@@ -26,7 +27,7 @@ final class Watches {
         lastOpened = System.nanoTime();
     }
 
-    /// Waits until both streams of each watch have received the same, closes them, and returns the differences.
+    /// Waits until both streams of each watch have received the same, cancels them, and returns the differences.
     List<Finding> compareAndClose() {
         var findings = new ArrayList<Finding>();
         if (!open.isEmpty()) {
@@ -35,7 +36,7 @@ final class Watches {
         for (Pair pair : open) {
             try (WatchStream mixed = pair.mixed();
                     WatchStream reference = pair.reference()) {
-                if (!becomeEqual(mixed, reference)) {
+                if (!becomeEqual(mixed::received, reference::received, 0) || !cancelAlike(mixed, reference)) {
                     findings.add(new Finding(
                             Finding.Kind.RESPONSE,
                             "watch events",
@@ -48,13 +49,24 @@ final class Watches {
         return findings;
     }
 
-    private static boolean becomeEqual(WatchStream mixed, WatchStream reference) {
+    /// A watch from a compacted revision is cancelled by its member, which can overtake the request.
+    private static boolean cancelAlike(WatchStream mixed, WatchStream reference) {
+        if (mixed.startsInThePast()) {
+            return true;
+        }
+        mixed.cancelWatcher();
+        reference.cancelWatcher();
+        return becomeEqual(mixed::cancellation, reference::cancellation, 1);
+    }
+
+    /// Returns whether two growing lists become equal, with at least `minimum` elements.
+    private static boolean becomeEqual(Supplier<List<String>> first, Supplier<List<String>> second, int minimum) {
         long start = System.nanoTime();
         while (true) {
-            List<String> one = mixed.received();
-            List<String> other = reference.received();
+            List<String> one = first.get();
+            List<String> other = second.get();
             int common = Math.min(one.size(), other.size());
-            if (one.equals(other)) {
+            if (common >= minimum && one.equals(other)) {
                 return true;
             }
             if (!one.subList(0, common).equals(other.subList(0, common))

@@ -1,0 +1,68 @@
+package dev.cetera.lab.differential;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Runs one short history for each release. `-Dcetera.server=PROGRAM` tests another build.
+@Tag("interop")
+class DifferentialInteropTest {
+    /// @param pattern matches the part of the script for which the seed was chosen. If a change of the generator
+    ///     breaks it, look for another seed with `bin/lab differential --print`.
+    record History(String release, long seed, String purpose, String pattern) {
+        @Override
+        public String toString() {
+            return release + ", seed " + seed + ": " + purpose;
+        }
+    }
+
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    static List<History> histories() {
+        return List.of(
+                new History(
+                        "3.3",
+                        0,
+                        "takeovers in both directions after a kill",
+                        "m3=cetera.*kill m3.*start m3=etcd.*kill m1.*start m1=cetera"),
+                new History("3.4", 22, "a forced new cluster on Go's files", "force-new-cluster m2=cetera"),
+                new History(
+                        "3.5",
+                        91,
+                        "a late founder applies entries of the provisional version",
+                        "cluster 3.5 3.*start m1=etcd-3.5 m2=etcd-3.5\n.*GrantPermission.*start m3=cetera"),
+                new History(
+                        "3.6",
+                        110,
+                        "tokens at other members, and a snapshot for a lagging member",
+                        "m2=cetera.*call m2 \\w+@m[13].*kill m2.*fill.*start m2=etcd"),
+                new History(
+                        "3.7",
+                        7,
+                        "a takeover at the provisional version",
+                        "cluster 3.7 3.*start m1=etcd-3.7 m2=etcd-3.7\n.*kill m1.*start m1=cetera"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("histories")
+    void theMixedClusterBehavesAsTheAllGoCluster(History history) throws Exception {
+        Script script = HistoryGenerator.generate(Release.parse(history.release()), history.seed());
+        assertThat(ScriptFormat.print(script)).containsPattern("(?s)" + history.pattern());
+
+        var output = new StringWriter();
+        var runner = new Runner(Program.underTest(), evidence.directory(), Duration.ZERO, new PrintWriter(output));
+        Runner.Verdict verdict = runner.run("history", script);
+
+        assertThat(verdict).as("%s", output).isEqualTo(Runner.Verdict.PASSED);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.cetera.lab.differential;
+
+import org.jspecify.annotations.NullMarked;
