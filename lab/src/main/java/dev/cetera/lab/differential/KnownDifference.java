@@ -115,7 +115,11 @@ enum KnownDifference {
 
     NO_PERMISSION_CHECKS_UNDER_ALARM(
             "Requests while NOSPACE is raised",
-            new Skipped(s -> s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied())),
+            new Skipped(s -> s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied()),
+            new Answered((s, mixed, go) -> s.entersAtCetera()
+                    && s.mayBeDenied()
+                    && mixed.failedWith(Errors.DENIED)
+                    && go.failedWith("space exceeded|corrupt cluster"))),
 
     TWO_ALARM_TYPES(
             "NOSPACE and CORRUPT together",
@@ -212,6 +216,12 @@ enum KnownDifference {
             new Answered((s, _, go) -> s.entersAtCetera()
                     && s.is("RangeStream", "AuthStatus", "Downgrade", "MemberPromote")
                     && go.failedWith("^UNIMPLEMENTED: unknown method"))),
+
+    LEASE_OF_KEYS_ONLY(
+            "`lease` in the response to a `keys_only` range",
+            new Answered((s, mixed, go) -> s.entersAtCeteraOf(V3_7)
+                    && s.has(RangeRequest.class, RangeRequest::getKeysOnly)
+                    && equalWithout(mixed, go, "lease"))),
 
     LATER_STATUS_FIELDS(
             "Status fields of a later release",

@@ -135,11 +135,13 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         }
     }
 
-    /// Hashes are salted, so only their presence is compared. Logins compare the passwords.
+    /// Hashes are salted, so only their presence is compared. Logins compare the passwords. Absent options
+    /// mean the same as empty ones.
     private static String user(ByteString row) throws InvalidProtocolBufferException {
         User user = User.parseFrom(row);
         ByteString hash = user.getPassword().isEmpty() ? ByteString.EMPTY : Values.bytes("hash");
-        return ScriptFormat.print(user.toBuilder().setPassword(hash).build());
+        return ScriptFormat.print(
+                user.toBuilder().setPassword(hash).setOptions(user.getOptions()).build());
     }
 
     private static String text(HashKVResponse hash) {

@@ -43,9 +43,9 @@ class DifferentialInteropTest {
                         "cluster 3.5 3.*start m1=etcd-3.5 m2=etcd-3.5\n.*GrantPermission.*start m3=cetera"),
                 new History(
                         "3.6",
-                        110,
-                        "tokens at other members, and a snapshot for a lagging member",
-                        "m2=cetera.*call m2 \\w+@m[13].*kill m2.*fill.*start m2=etcd"),
+                        93,
+                        "simple tokens at members of the other kind",
+                        "m1=cetera m2=etcd.*user: \"root\" role: \"root\".*AuthEnable.*call m1 \\w+@m2"),
                 new History(
                         "3.7",
                         7,
