@@ -110,7 +110,9 @@ final class AdminRequests {
     }
 
     private String url() {
-        return values.percent(25) ? values.oneOf(Placeholders.INVALID_URLS) : Placeholders.peerUrl(values.between(1, 5));
+        return values.percent(25)
+                ? values.oneOf(Placeholders.INVALID_URLS)
+                : Placeholders.peerUrl(values.between(1, 5));
     }
 
     private long member() {

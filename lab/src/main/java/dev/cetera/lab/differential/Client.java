@@ -44,8 +44,7 @@ final class Client implements AutoCloseable {
     private static final Request BARRIER = new Request(
             "Range", RangeRequest.newBuilder().setKey(Values.bytes("barrier")).build());
 
-    private static final Pattern APPLIED_INDEX =
-            Pattern.compile("(?m)^etcd_server_proposals_applied_total (\\S+)$");
+    private static final Pattern APPLIED_INDEX = Pattern.compile("(?m)^etcd_server_proposals_applied_total (\\S+)$");
 
     private final Processes processes;
     private final Placeholders placeholders = new Placeholders();

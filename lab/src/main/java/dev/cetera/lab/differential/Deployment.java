@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -296,8 +295,8 @@ final class Deployment implements AutoCloseable {
             Outcome list = client.sendAsRoot(topology.leader(), Request.empty("MemberList"));
             boolean complete = list.succeeded()
                     && list.as(MemberListResponse.class).getMembersList().stream()
-                            .noneMatch(member -> topology.isRunning((int) member.getID())
-                                    && member.getClientURLsCount() == 0);
+                            .noneMatch(member ->
+                                    topology.isRunning((int) member.getID()) && member.getClientURLsCount() == 0);
             return complete ? null : list.toString();
         });
     }

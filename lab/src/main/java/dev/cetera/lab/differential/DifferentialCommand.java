@@ -92,7 +92,8 @@ public final class DifferentialCommand implements Callable<Integer> {
 
     private int run(Histories histories) throws IOException {
         Path root = Files.createTempDirectory(dir, "cetera-differential-");
-        var runner = new Runner(program(), root, duration(shrinkMinutes), command().getOut());
+        var runner =
+                new Runner(program(), root, duration(shrinkMinutes), command().getOut());
         histories.runWith(runner);
         runner.printSummary();
         try (var kept = Files.list(root)) {
@@ -128,9 +129,7 @@ public final class DifferentialCommand implements Callable<Integer> {
 
     private Program program() {
         Program built = Program.underTest();
-        return cetera == null
-                ? built
-                : new Program(built.name(), List.of(cetera.toString()), built.environment());
+        return cetera == null ? built : new Program(built.name(), List.of(cetera.toString()), built.environment());
     }
 
     private static Duration duration(double minutes) {

@@ -14,7 +14,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Derives a script from a release and a seed: a bootstrap and a few life-cycle scenarios, with calls between all steps.
+/// Derives a script from a release and a seed: a bootstrap and a few life-cycle scenarios, with calls between all
+/// steps.
 ///
 /// A scenario proposes steps, and [Topology] drops those that are impossible. Not thread-safe.
 final class HistoryGenerator {

@@ -18,9 +18,9 @@ import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberUpdateRequest;
 import dev.cetera.api.etcdserverpb.MoveLeaderRequest;
-import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
+import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.lab.differential.Rule.Answered;
 import dev.cetera.lab.differential.Rule.Harmful;
 import dev.cetera.lab.differential.Rule.Refused;
@@ -55,8 +55,7 @@ enum KnownDifference {
                     "invalid sort option")),
 
     ALARM_NONE(
-            "Raising the alarm NONE for no member",
-            new Skipped(s -> s.anyBefore(V3_5) && raises(s, AlarmType.NONE))),
+            "Raising the alarm NONE for no member", new Skipped(s -> s.anyBefore(V3_5) && raises(s, AlarmType.NONE))),
 
     IGNORING_PUT_AFTER_OPEN_DELETE(
             "Transaction with an open-ended delete and an `ignore_value` or `ignore_lease` put in that range",
@@ -126,7 +125,8 @@ enum KnownDifference {
             new Skipped(s -> s.anyBefore(V3_6)
                     && ((raises(s, AlarmType.CORRUPT) && s.facts().alarms().contains(AlarmType.NOSPACE))
                             || (s.facts().alarms().contains(AlarmType.CORRUPT)
-                                    && (raises(s, AlarmType.NOSPACE) || s.has(PutRequest.class, Placeholders::isLarge)))))),
+                                    && (raises(s, AlarmType.NOSPACE)
+                                            || s.has(PutRequest.class, Placeholders::isLarge)))))),
 
     EMPTY_PERMISSION(
             "Permission that covers no key",
@@ -175,8 +175,8 @@ enum KnownDifference {
 
     CHOSEN_WATCH_ID(
             "Client-chosen `watch_id`",
-            new Skipped(s -> s.entersAtCeteraOf(V3_3)
-                    && s.has(WatchCreateRequest.class, create -> create.getWatchId() != 0))),
+            new Skipped(s ->
+                    s.entersAtCeteraOf(V3_3) && s.has(WatchCreateRequest.class, create -> create.getWatchId() != 0))),
 
     NEGATIVE_WATCH_REVISION(
             "Watch from a negative revision",
@@ -186,7 +186,9 @@ enum KnownDifference {
     OPEN_STATUS(
             "Status and MemberList, with auth enabled",
             new Refused(
-                    s -> s.entersAtCeteraOf(V3_4) && s.is("Status", "MemberList") && s.facts().authEnabled(),
+                    s -> s.entersAtCeteraOf(V3_4)
+                            && s.is("Status", "MemberList")
+                            && s.facts().authEnabled(),
                     Errors.DENIED)),
 
     LONG_PASSWORD(
@@ -265,7 +267,8 @@ enum KnownDifference {
     }
 
     private static boolean raises(Situation s, AlarmType type) {
-        return s.has(AlarmRequest.class, alarm -> alarm.getAction() == AlarmAction.ACTIVATE && alarm.getAlarm() == type);
+        return s.has(
+                AlarmRequest.class, alarm -> alarm.getAction() == AlarmAction.ACTIVATE && alarm.getAlarm() == type);
     }
 
     private static boolean hasUncheckedParts(Situation s) {

@@ -164,9 +164,7 @@ final class KvRequests {
     private WatchRequest watch() {
         Values.Range keys = values.range();
         var create = WatchCreateRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
-        create.setPrevKv(values.percent(40))
-                .setFragment(values.percent(10))
-                .setProgressNotify(values.percent(10));
+        create.setPrevKv(values.percent(40)).setFragment(values.percent(10)).setProgressNotify(values.percent(10));
         if (values.percent(60)) {
             create.setStartRevision(values.revision());
         }

@@ -69,7 +69,11 @@ final class OfflineTools {
         Files.copy(backend(member), copy, StandardCopyOption.REPLACE_EXISTING);
         String status = processes.run(
                 List.of(Programs.offlineTool(release), "snapshot", "status", "--write-out=json", copy.toString()));
-        return REVISION.matcher(status).results().map(MatchResult::group).toList().toString();
+        return REVISION.matcher(status)
+                .results()
+                .map(MatchResult::group)
+                .toList()
+                .toString();
     }
 
     private Path backend(int member) {

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The result of a call: a response, or a status code with its text.
 record Outcome(@Nullable Message response, String error) {
-    private static final Pattern INDEFINITE = Pattern.compile("^DEADLINE_EXCEEDED|^CANCELLED|timed out|etcdserver: no leader"
-            + "|leader changed|proposal dropped|deadline exceeded|server stopped|too many requests"
-            + "|^UNAVAILABLE: (?!etcdserver: )");
+    private static final Pattern INDEFINITE =
+            Pattern.compile("^DEADLINE_EXCEEDED|^CANCELLED|timed out|etcdserver: no leader"
+                    + "|leader changed|proposal dropped|deadline exceeded|server stopped|too many requests"
+                    + "|^UNAVAILABLE: (?!etcdserver: )");
 
     static Outcome of(Message response) {
         return new Outcome(response, "");

@@ -100,7 +100,8 @@ final class Processes implements AutoCloseable {
     String run(List<String> command) throws IOException, InterruptedException {
         Path output = directory.resolve("tool.out");
         Path errors = directory.resolve("tool.err");
-        var builder = new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
+        var builder =
+                new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
         builder.environment().put("ETCDCTL_API", "3");
         Process tool = builder.start();
         if (!tool.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {

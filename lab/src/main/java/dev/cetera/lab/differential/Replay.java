@@ -112,7 +112,8 @@ final class Replay {
         } else if (topology.hasQuorum()) {
             boolean stops = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
             for (Deployment cluster : List.of(mixed, reference)) {
-                if ((stops || mode == Mode.FORCE_NEW_CLUSTER) && topology.version().before(Release.V3_4)) {
+                if ((stops || mode == Mode.FORCE_NEW_CLUSTER)
+                        && topology.version().before(Release.V3_4)) {
                     // etcd 3.3.15 applies auth entries again at a restart unless a change of keys has followed them.
                     var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
                 }

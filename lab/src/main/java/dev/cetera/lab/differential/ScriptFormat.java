@@ -56,7 +56,10 @@ final class ScriptFormat {
     }
 
     static String print(Message message) {
-        return TextFormat.printer().emittingSingleLine(true).printToString(message).strip();
+        return TextFormat.printer()
+                .emittingSingleLine(true)
+                .printToString(message)
+                .strip();
     }
 
     private static String print(Caller caller) {

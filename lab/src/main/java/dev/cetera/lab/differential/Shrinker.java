@@ -58,7 +58,9 @@ final class Shrinker {
 
     /// Works from the end, because later steps depend on earlier ones.
     private void dropChunks(int size) {
-        for (int end = best.steps().size(); end > 0; end = Math.min(end - size, best.steps().size())) {
+        for (int end = best.steps().size();
+                end > 0;
+                end = Math.min(end - size, best.steps().size())) {
             var steps = new ArrayList<>(best.steps());
             steps.subList(Math.max(0, end - size), end).clear();
             attempt(best.withSteps(steps));

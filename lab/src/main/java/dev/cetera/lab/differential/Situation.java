@@ -17,7 +17,8 @@ import java.util.function.Predicate;
 /// A call with all that decides whether a [KnownDifference] applies to it.
 ///
 /// @param readSucceeds tries a read-only transaction in the all-Go cluster, as the caller
-record Situation(Call call, Topology topology, Facts facts, Set<Script.Option> options, Predicate<TxnRequest> readSucceeds) {
+record Situation(
+        Call call, Topology topology, Facts facts, Set<Script.Option> options, Predicate<TxnRequest> readSucceeds) {
     boolean is(String... methods) {
         return call.rpc().is(methods);
     }
@@ -65,7 +66,8 @@ record Situation(Call call, Topology topology, Facts facts, Set<Script.Option> o
 
     /// Whether authentication is enabled and the caller may lack a permission. Even root's JWT can be outdated.
     boolean mayBeDenied() {
-        return facts.authEnabled() && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
+        return facts.authEnabled()
+                && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
     }
 
     boolean isWritingTxn() {

@@ -61,7 +61,8 @@ final class StateComparison {
             MemberState actual = MemberState.read(cluster, member, topology);
             List<String> names = actual.differingItems(expected);
             if (!names.isEmpty()) {
-                var details = new StringBuilder("m" + member + " (" + cluster.processes().server(member) + ")");
+                var details = new StringBuilder(
+                        "m" + member + " (" + cluster.processes().server(member) + ")");
                 details.append(" differs from m").append(leader).append(" of the all-Go cluster");
                 for (String name : names.subList(0, Math.min(names.size(), REPORTED_ITEMS))) {
                     details.append("\n  ").append(name);

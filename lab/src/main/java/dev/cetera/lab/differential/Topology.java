@@ -171,8 +171,7 @@ final class Topology {
                                 && !learners().isEmpty());
             case MemberRemoveRequest remove -> !isMember(remove.getID());
             case MemberUpdateRequest update ->
-                !isMember(update.getID())
-                        || (update.getPeerURLsCount() == 1 && isTaken(update.getPeerURLs(0)));
+                !isMember(update.getID()) || (update.getPeerURLsCount() == 1 && isTaken(update.getPeerURLs(0)));
             case MemberPromoteRequest promote ->
                 !isMember(promote.getID())
                         || !slot((int) promote.getID()).learner

@@ -27,8 +27,8 @@ final class WatchStream implements AutoCloseable {
 
     WatchStream(Channel channel, WatchRequest create) {
         startRevision = create.getCreateRequest().getStartRevision();
-        requests = (ClientCallStreamObserver<WatchRequest>)
-                WatchGrpc.newStub(channel).watch(new StreamObserver<>() {
+        requests = (ClientCallStreamObserver<WatchRequest>) WatchGrpc.newStub(channel)
+                .watch(new StreamObserver<>() {
                     @Override
                     public void onNext(WatchResponse response) {
                         if (!first.compareAndSet(null, Outcome.of(response))) {

@@ -43,8 +43,8 @@ class ShrinkerTest {
     @Test
     void stopsInTimeWithAScriptThatFails() {
         var trials = new AtomicInteger();
-        Script shrunk = Shrinker.shrink(
-                LONG, script -> trials.incrementAndGet() > 0 && fails(script), () -> trials.get() >= 3);
+        Script shrunk =
+                Shrinker.shrink(LONG, script -> trials.incrementAndGet() > 0 && fails(script), () -> trials.get() >= 3);
 
         assertThat(trials).hasValue(3);
         assertThat(fails(shrunk)).isTrue();
