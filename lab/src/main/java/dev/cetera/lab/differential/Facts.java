@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.AuthDisableRequest;
 import dev.cetera.api.etcdserverpb.AuthEnableRequest;
+import dev.cetera.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserChangePasswordRequest;
 import java.util.HashMap;
@@ -11,31 +12,43 @@ import java.util.Map;
 import java.util.Set;
 
 /// What a replay must know of the replicated state in order to log in and to avoid etcd's own bugs.
-record Facts(boolean authEnabled, Map<String, String> passwords, Set<AlarmType> alarms) {
-    static final Facts INITIAL = new Facts(false, Map.of(), Set.of());
+record Facts(boolean authEnabled, Map<String, String> passwords, Map<String, Integer> grants, Set<AlarmType> alarms) {
+    static final Facts INITIAL = new Facts(false, Map.of(), Map.of(), Set.of());
 
     /// The facts after `request` has succeeded.
     Facts after(Message request) {
         return switch (request) {
-            case AuthEnableRequest _ -> new Facts(true, passwords, alarms);
-            case AuthDisableRequest _ -> new Facts(false, passwords, alarms);
+            case AuthEnableRequest _ -> new Facts(true, passwords, grants, alarms);
+            case AuthDisableRequest _ -> new Facts(false, passwords, grants, alarms);
             case AuthUserAddRequest add -> withPassword(add.getName(), add.getPassword());
             case AuthUserChangePasswordRequest change -> withPassword(change.getName(), change.getPassword());
+            case AuthRoleGrantPermissionRequest grant -> withGrant(grant.getName());
             default -> this;
         };
     }
 
     Facts withAlarms(Set<AlarmType> active) {
-        return new Facts(authEnabled, passwords, active);
+        return new Facts(authEnabled, passwords, grants, active);
     }
 
     String password(String user) {
         return passwords.getOrDefault(user, "");
     }
 
+    /// An upper bound of the number of a role's permissions.
+    int grants(String role) {
+        return grants.getOrDefault(role, 0);
+    }
+
+    private Facts withGrant(String role) {
+        var changed = new HashMap<>(grants);
+        changed.merge(role, 1, Integer::sum);
+        return new Facts(authEnabled, passwords, Map.copyOf(changed), alarms);
+    }
+
     private Facts withPassword(String user, String password) {
         var changed = new HashMap<>(passwords);
         changed.put(user, password);
-        return new Facts(authEnabled, Map.copyOf(changed), alarms);
+        return new Facts(authEnabled, Map.copyOf(changed), grants, alarms);
     }
 }

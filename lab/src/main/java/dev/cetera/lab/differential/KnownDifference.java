@@ -137,6 +137,13 @@ enum KnownDifference {
                     s -> s.anyBefore(V3_5) && s.has(Permission.class, KnownDifference::coversNoKey),
                     "invalid auth management")),
 
+    LONG_PERMISSION_LIST(
+            "Repeated grant among permissions with the same start key",
+            new Skipped(s -> s.anyBefore(V3_4)
+                    && s.has(
+                            AuthRoleGrantPermissionRequest.class,
+                            grant -> s.facts().grants(grant.getName()) >= 12))),
+
     CREDENTIALS_FIRST(
             "Invalid request with an invalid token; invalid `member add` without root",
             new Answered((s, mixed, go) -> s.entersAtCetera()
