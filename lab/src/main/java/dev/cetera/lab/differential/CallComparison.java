@@ -237,7 +237,7 @@ final class CallComparison {
                 tokens.values().removeIf(old -> System.nanoTime() - old.issuedAt() > TOKEN_LIFETIME.toNanos());
                 if (!tokens.containsKey(user) && facts().authEnabled()) {
                     Request login = Client.login(user.name(), facts());
-                    var _ = compare(new Call(user.issuer(), Caller.ANONYMOUS, login.rpc(), login.message()));
+                    var _ = compare(new Call(user.issuer(), new Caller.Anonymous(), login.rpc(), login.message()));
                 }
                 yield tokens.getOrDefault(user, Tokens.NONE);
             }

@@ -73,7 +73,7 @@ final class CallGenerator {
 
     Call asRoot(Request request) {
         int member = values.oneOf(topology.runningVoters());
-        Caller caller = authEnabled ? new Caller.User(Caller.ROOT, member) : Caller.ANONYMOUS;
+        Caller caller = authEnabled ? new Caller.User(Caller.ROOT, member) : new Caller.Anonymous();
         return new Call(member, caller, request.rpc(), request.message());
     }
 
@@ -118,7 +118,7 @@ final class CallGenerator {
             return new Caller.Forged(values.oneOf(FORGED_TOKENS));
         }
         if (values.percent(authEnabled ? 4 : 85)) {
-            return Caller.ANONYMOUS;
+            return new Caller.Anonymous();
         }
         List<Integer> voters = topology.runningVoters();
         int issuer = !voters.contains(member) || (sharesTokens && values.percent(50)) ? values.oneOf(voters) : member;

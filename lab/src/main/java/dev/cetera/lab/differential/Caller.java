@@ -3,7 +3,6 @@ package dev.cetera.lab.differential;
 /// The credentials of a call.
 sealed interface Caller {
     String ROOT = "root";
-    Caller ANONYMOUS = new Anonymous();
 
     /// No token.
     record Anonymous() implements Caller {}

@@ -211,7 +211,7 @@ enum KnownDifference {
             "Invalid token while auth is disabled",
             new Skipped(s -> s.entersAtCeteraOf(V3_4)
                     && !s.facts().authEnabled()
-                    && !s.call().caller().equals(Caller.ANONYMOUS))),
+                    && !(s.call().caller() instanceof Caller.Anonymous))),
 
     OVERSIZED_PUT_OVER_QUOTA(
             "Put above the request size limit and the quota",

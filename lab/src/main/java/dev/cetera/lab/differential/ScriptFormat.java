@@ -148,7 +148,7 @@ final class ScriptFormat {
 
     private static Caller caller(String word) {
         if (word.equals("-")) {
-            return Caller.ANONYMOUS;
+            return new Caller.Anonymous();
         }
         if (word.startsWith(FORGED)) {
             return new Caller.Forged(word.substring(FORGED.length()));

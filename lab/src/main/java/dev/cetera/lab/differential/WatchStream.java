@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A stream with one watcher. It records events one by one, because their batching depends on timing.
@@ -93,7 +92,8 @@ final class WatchStream implements AutoCloseable {
 
     /// The first response that has cancelled the watcher; empty until it has arrived.
     List<String> cancellation() {
-        return Stream.ofNullable(cancellation.get()).toList();
+        String text = cancellation.get();
+        return text == null ? List.of() : List.of(text);
     }
 
     @Override
