@@ -60,7 +60,7 @@ class HistoryGeneratorTest {
         Rpc.all().forEach(rpc -> addFields(rpc.newRequest().getDescriptorForType(), unused));
         steps(Call.class)
                 .flatMap(call -> Messages.find(call.request(), Message.class).stream())
-                .forEach(message -> unused.removeAll(message.getAllFields().keySet()));
+                .forEach(message -> message.getAllFields().keySet().forEach(unused::remove));
         // A script opens a watch with one request, and its replay ends it.
         assertThat(unused.stream().map(FieldDescriptor::getFullName))
                 .containsOnly(
