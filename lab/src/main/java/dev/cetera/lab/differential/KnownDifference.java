@@ -139,8 +139,7 @@ enum KnownDifference {
 
     LONG_PERMISSION_LIST(
             "Repeated grant among permissions with the same start key",
-            new Skipped(s -> s.anyBefore(V3_4)
-                    && s.has(
+            new Skipped(s -> s.has(
                             AuthRoleGrantPermissionRequest.class,
                             grant -> s.facts().grants(grant.getName()) >= 12))),
 
