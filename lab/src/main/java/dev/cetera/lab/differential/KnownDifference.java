@@ -140,8 +140,7 @@ enum KnownDifference {
     LONG_PERMISSION_LIST(
             "Repeated grant among permissions with the same start key",
             new Skipped(s -> s.has(
-                            AuthRoleGrantPermissionRequest.class,
-                            grant -> s.facts().grants(grant.getName()) >= 12))),
+                    AuthRoleGrantPermissionRequest.class, grant -> s.facts().grants(grant.getName()) >= 12))),
 
     CREDENTIALS_FIRST(
             "Invalid request with an invalid token; invalid `member add` without root",
@@ -205,6 +204,13 @@ enum KnownDifference {
     PASSWORD_DURING_UPGRADE(
             "Password that is set at a 3.5 member beside 3.4 members",
             new Skipped(s -> s.spans(V3_5) && s.is("UserAdd", "UserChangePassword"))),
+
+    TOKEN_DURING_UPGRADE(
+            "Simple token of another member, while 3.4 and 3.5 members run together",
+            new Skipped(s -> s.spans(V3_5)
+                    && !s.options().contains(Script.Option.JWT)
+                    && s.call().caller() instanceof Caller.User user
+                    && user.issuer() != s.call().member())),
 
     TOKEN_WITHOUT_AUTH(
             "Invalid token while auth is disabled",
