@@ -148,7 +148,7 @@ public final class Members {
     private boolean isAtLearnerLimit(ApplyRules rules) {
         boolean atConfigured = learners() >= maxLearners;
         boolean atOne = learners() >= 1;
-        return atConfigured == atOne || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT) ? atConfigured : atOne;
+        return (atConfigured == atOne || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT)) ? atConfigured : atOne;
     }
 
     private long learners() {
