@@ -54,6 +54,9 @@ final class FakeMember implements InvocationHandler {
         if (method.getName().equals("asksWho")) {
             return false;
         }
+        if (method.getName().equals("divergence")) {
+            return null;
+        }
         if (arguments != null && arguments[arguments.length - 1] instanceof Callback<?>) {
             answer(method.getName(), arguments);
             return null;
