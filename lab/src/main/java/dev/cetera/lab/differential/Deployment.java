@@ -169,7 +169,7 @@ final class Deployment implements AutoCloseable {
         return flags;
     }
 
-    /// Cetera is told the release only when a cluster is created. Otherwise it must find it out.
+    /// Cetera gets the release as a flag only when a cluster is created. Otherwise it must detect it.
     private List<String> releaseFlag(int member) {
         return server(member).isCetera() ? List.of("--initial-cluster-release=" + topology.version()) : List.of();
     }
