@@ -292,7 +292,7 @@ class CeteractlV2InteropTest {
                     .isEqualTo("1\n");
             assertThat(lines.ceteractl(environment, Line.of("-D other.test get a"))
                             .err())
-                    .contains("not valid for host other.test");
+                    .contains("not other.test");
             assertThat(lines.ceteractl(environment, Line.of("-D other.test --insecure-discovery get a"))
                             .out())
                     .isEqualTo("1\n");
