@@ -107,7 +107,10 @@ final class MessageDecoder {
         if (!isSent(type)) {
             return new Decoded.Ignored(type, to, from);
         }
-        require(to != 0 && from != 0 && to != from, "from " + hex(from) + " to " + hex(to));
+        // A forwarded request keeps its sender, and returns to it if that member has become the leader meanwhile.
+        boolean mayReturn =
+                type == MessageType.PROP || type == MessageType.READ_INDEX || type == MessageType.TRANSFER_LEADER;
+        require(to != 0 && from != 0 && (to != from || mayReturn), "from " + hex(from) + " to " + hex(to));
         require(context.length <= MAX_CONTEXT, "a context of " + context.length + " bytes");
         return new Decoded.RaftMessage(message());
     }

@@ -215,6 +215,18 @@ final class MessageCodecTest {
     }
 
     @Test
+    void aForwardedRequestMayReturnToItsSender() throws MalformedException {
+        for (var message : List.of(
+                new Message.Propose(TO, TO, List.of(new Payload(EntryType.NORMAL, new byte[1]))),
+                new Message.ReadIndex(TO, TO, new byte[8]),
+                new Message.TransferLeader(TO, TO, 2))) {
+            assertThat(MessageCodec.decode(MessageCodec.encode(message)))
+                    .usingRecursiveComparison()
+                    .isEqualTo(new Decoded.RaftMessage(message));
+        }
+    }
+
+    @Test
     void contextsAreBounded() {
         assertRefused("0808 1001 1802 2002 62 8108" + "00".repeat(1025));
         assertRefused("080f 1001 1802 3a 8408 22 8108" + "00".repeat(1025));
