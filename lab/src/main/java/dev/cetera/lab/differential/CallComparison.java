@@ -68,7 +68,11 @@ final class CallComparison {
             closeWatches();
         }
         Tokens token = tokens(call.caller());
-        var situation = new Situation(call, topology, facts(), options, read -> {
+        // A user who cannot log in makes the call without a token.
+        Call effective = token.equals(Tokens.NONE)
+                ? new Call(call.member(), new Caller.Anonymous(), call.rpc(), call.request())
+                : call;
+        var situation = new Situation(effective, topology, facts(), options, read -> {
             prepare(reference, call);
             return reference
                     .client()

@@ -91,7 +91,7 @@ public final class DifferentialCommand implements Callable<Integer> {
     }
 
     private int run(Histories histories) throws IOException {
-        Path root = Files.createTempDirectory(dir, "cetera-differential-");
+        Path root = Files.createTempDirectory(Files.createDirectories(dir), "cetera-differential-");
         var runner =
                 new Runner(program(), root, duration(shrinkMinutes), command().getOut());
         histories.runWith(runner);

@@ -112,9 +112,18 @@ enum KnownDifference {
                                     "LeaseLeases"),
                     Errors.DENIED)),
 
+    OPEN_ENDED_WATCH(
+            "Open-ended watch",
+            new Skipped(s -> s.entersAtCetera()
+                    && s.entryBefore(V3_5)
+                    && s.mayBeDenied()
+                    && s.has(
+                            WatchCreateRequest.class,
+                            create -> create.getRangeEnd().equals(Values.ALL)))),
     NO_PERMISSION_CHECKS_UNDER_ALARM(
             "Requests while NOSPACE is raised",
-            new Skipped(s -> s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied()),
+            new Skipped(s ->
+                    s.anyBefore(V3_6) && !s.facts().alarms().isEmpty() && s.mayBeDenied() && !s.is("Authenticate")),
             new Answered((s, mixed, go) -> s.entersAtCetera()
                     && s.mayBeDenied()
                     && mixed.failedWith(Errors.DENIED)
@@ -205,6 +214,13 @@ enum KnownDifference {
             "Password that is set at a 3.5 member beside 3.4 members",
             new Skipped(s -> s.spans(V3_5) && s.is("UserAdd", "UserChangePassword"))),
 
+    EMPTY_PASSWORD_BEFORE_VERSION(
+            "Change to the empty password while the cluster version is provisional",
+            new Skipped(s -> s.entersAtCetera()
+                    && s.topology().isProvisional()
+                    && !s.anyBefore(V3_5)
+                    && s.is("UserChangePassword")
+                    && s.newPassword().isEmpty())),
     TOKEN_DURING_UPGRADE(
             "Simple token of another member, while 3.4 and 3.5 members run together",
             new Skipped(s -> s.spans(V3_5)

@@ -62,10 +62,7 @@ final class AuthRequests {
     /// @param type of the response
     <T extends Message> void propose(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        var refusal = malformed(request);
-        if (refusal != null) {
-            callback.refused(refusal);
-        } else if (request.hasAuthStatus()) {
+        if (request.hasAuthStatus()) {
             requests.afterLinearization(callback, () -> status(authorizer, type, callback));
         } else {
             requests.enter(
@@ -93,7 +90,10 @@ final class AuthRequests {
 
     private <T extends Message> void proposeAllowed(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        if (request.hasAuthUserAdd()) {
+        var refusal = malformed(request);
+        if (refusal != null) {
+            callback.refused(refusal);
+        } else if (request.hasAuthUserAdd()) {
             var add = request.getAuthUserAdd();
             if (add.getOptions().getNoPassword() && has(Feature.USER_OPTIONS)) {
                 var user = added(add, new Form(engine.hashing().unknowable(), "")).toBuilder()

@@ -124,9 +124,7 @@ final class Authenticator {
         }
         if (under.hasNoPassword(request.getName())) {
             callback.refused(
-                    Feature.HASHED_PASSWORDS.in(engine.usableVersion())
-                            ? Refusal.NO_PASSWORD_USER
-                            : Refusal.AUTH_FAILED);
+                    Feature.USER_OPTIONS.in(engine.usableVersion()) ? Refusal.NO_PASSWORD_USER : Refusal.AUTH_FAILED);
             return;
         }
         work.later(callback, () -> {
