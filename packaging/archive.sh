@@ -22,12 +22,14 @@ assemble_tree() {
   add_jars ctl
   step "linking the runtime"
   link_runtime
+  for program in "$tree"/bin/*; do ln -s java "$tree/runtime/bin/${program##*/}"; done
   normalize "$tree"
   add_caches
   step "writing the SBOM, completions and man pages"
   write_sbom
   add_completions
   add_man_pages
+  add_manual
   normalize "$tree"
 }
 
@@ -160,6 +162,11 @@ add_man_pages() {
     sed -e "s/@VERSION@/$version/; s/@DATE@/$(date --date="@$SOURCE_DATE_EPOCH" +%F)/" -e "/^@HELP@/{r $work/help.roff" -e 'd}' \
       "$root/packaging/man/$program.1" >"$tree/share/man/man1/$program.1"
   done
+}
+
+add_manual() {
+  mkdir -p "$tree/share/doc/cetera"
+  cp -R "$root"/{README.md,CONTRIBUTING.md,docs} "$tree/share/doc/cetera"
 }
 
 build_archive() {

@@ -98,6 +98,9 @@ class ArchiveInteropTest {
 
         var member = sandbox.start(AS_NOBODY, "exec etcd --data-dir first");
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/readyz");
+        var process = Path.of("/proc/" + member.server().pid());
+        assertThat(Files.readString(process.resolve("comm"))).isEqualTo("etcd\n");
+        assertThat(Files.readString(process.resolve("cmdline"))).startsWith("etcd\0");
         assertThat(asNobody("etcdctl put key value; etcdctl snapshot save backup.db; etcdctl endpoint status -w table"))
                 .contains(newest, "STORAGE VERSION");
         member.terminate();
@@ -147,12 +150,14 @@ class ArchiveInteropTest {
                         .lines()
                         .toList());
         assertThat(sandbox.run(
-                        "cd \"$1\"; cat licenses/THIRD-PARTY.txt; ls licenses runtime/legal/java.base share/*/*", HOME))
+                        "cd \"$1\"; cat licenses/THIRD-PARTY.txt; ls licenses runtime/legal/java.base share/*/* share/doc/cetera/docs",
+                        HOME))
                 .contains(
                         "com.google.protobuf:protobuf-java:",
                         "BSD-3-Clause.txt",
                         "ASSEMBLY_EXCEPTION",
                         "_etcdutl",
+                        "getting-started.md",
                         "ceteractl.fish");
     }
 
