@@ -14,8 +14,13 @@ public final class Product {
 
     private Product() {}
 
-    /// Returns the last line of `--version`. The version is `unknown` if the classes were not loaded from a jar.
+    /// Returns the last line of `--version`.
     public static String versionLine() {
+        return "Cetera Version: " + version();
+    }
+
+    /// Returns Cetera's own version, or `unknown` if the classes were not loaded from a jar.
+    public static String version() {
         var properties = new Properties();
         try (var in = Product.class.getResourceAsStream(BUILD_PROPERTIES)) {
             if (in != null) {
@@ -24,6 +29,6 @@ public final class Product {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return "Cetera Version: " + properties.getProperty("version", "unknown");
+        return properties.getProperty("version", "unknown");
     }
 }

@@ -27,6 +27,8 @@ import dev.cetera.net.BindFailure;
 import dev.cetera.net.ConnectionTimeouts;
 import dev.cetera.net.EventLoops;
 import dev.cetera.node.Node;
+import dev.cetera.node.StartException;
+import dev.cetera.node.bootstrap.FirstStart;
 import dev.cetera.peer.api.PeerEndpoints;
 import dev.cetera.peer.client.HttpPeerClient;
 import dev.cetera.peer.rafthttp.PeerOptions;
@@ -83,6 +85,10 @@ public final class Cetera implements AutoCloseable {
     private volatile NodeFactory.@Nullable Running member;
     private volatile @Nullable Services services;
     private volatile @Nullable V2Api v2;
+
+    /// Null if the member has a WAL from an earlier start.
+    private volatile @Nullable FirstStart firstStart;
+
     private boolean closed;
 
     private Cetera(Config config) {
@@ -141,11 +147,23 @@ public final class Cetera implements AutoCloseable {
             return cetera;
         } catch (Throwable failed) { // also by an Error, as where the application brings another gRPC
             cetera.close();
+            cetera.undoFirstStart();
             throw failed;
         }
     }
 
+    /// For a failure of [#open], after which no peer or client has seen anything of this member.
+    private void undoFirstStart() {
+        var first = firstStart;
+        if (first != null && member != null) {
+            first.removeFiles();
+        } else if (first != null) {
+            first.removeEmptyDirectories();
+        }
+    }
+
     private void open(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal) throws IOException {
+        firstStart = DiskMember.firstStart(config);
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
         var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var source = listeners.source();
@@ -166,6 +184,10 @@ public final class Cetera implements AutoCloseable {
         var peer = bindPeers(listeners, limits.maxMessageBytes(), messages);
         var local = new InProcessChannel();
         var client = bindClients(listeners, limits.maxMessageBytes(), local);
+        if (isNew(config) && isSingleMember(config)) {
+            // Its clients have no other member to fail over to. Refusing them would cost them a reconnect backoff.
+            listen(client);
+        }
         describe();
         var access = new NodeFactory.PeerAccess(messages, questions, release, () -> listen(client));
         var running = factory.start(config, metrics, access, fatal);
@@ -216,11 +238,28 @@ public final class Cetera implements AutoCloseable {
     /// threads, of which this may be one.
     private void ended(Throwable why, Consumer<Throwable> fatal) {
         try {
-            Thread.ofPlatform().daemon(true).name("end").start(() -> fatal.accept(why));
+            Thread.ofPlatform().daemon(true).name("end").start(() -> {
+                try {
+                    undoRejectedStart(why);
+                } finally {
+                    fatal.accept(why);
+                }
+            });
         } catch (OutOfMemoryError _) { // how Java says that there is no thread
             fatal.accept(why);
         }
         neverServes(why);
+    }
+
+    /// Cleans up if a new member turns out not to belong to its cluster. The disk is sound then, so closing is safe.
+    private void undoRejectedStart(Throwable why) {
+        var first = firstStart;
+        if (first != null && why instanceof StartException) {
+            // Waiting for this keeps `close` from failing the future with another cause.
+            var _ = serving.exceptionally(_ -> null).join();
+            close();
+            first.removeFilesIfUnused();
+        }
     }
 
     /// Changes nothing for a member that has served. What waits to be told may block, as in [#serve].

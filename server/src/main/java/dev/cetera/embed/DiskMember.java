@@ -13,6 +13,7 @@ import dev.cetera.mvcc.ChangeListener;
 import dev.cetera.mvcc.Changes;
 import dev.cetera.node.Node;
 import dev.cetera.node.RemovedException;
+import dev.cetera.node.bootstrap.FirstStart;
 import dev.cetera.node.bootstrap.StartRelease;
 import dev.cetera.node.runtime.MemberRuntime;
 import dev.cetera.node.spi.MemberConfig;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A member on the real file system, together with its watch service. Thread-safe.
 final class DiskMember implements NodeFactory.Running {
@@ -125,6 +127,15 @@ final class DiskMember implements NodeFactory.Running {
     /// The release that a member with this configuration will most likely present.
     static Version estimateRelease(Config config) {
         return new StartRelease(Disk.real(), memberConfig(config)).estimate();
+    }
+
+    /// Returns null if the member has a WAL. Also if its directory cannot be read, which the start then reports.
+    static @Nullable FirstStart firstStart(Config config) {
+        try {
+            return Cetera.isNew(config) ? new FirstStart(Disk.real(), memberConfig(config)) : null;
+        } catch (IOException _) {
+            return null;
+        }
     }
 
     private static MemberConfig memberConfig(Config config) {

@@ -3,6 +3,7 @@ package dev.cetera.embed;
 import dev.cetera.config.Clustering;
 import dev.cetera.config.Config;
 import dev.cetera.config.LogOptions;
+import dev.cetera.logs.Log;
 import dev.cetera.logs.LogLevel;
 import dev.cetera.logs.LogOutput;
 import dev.cetera.logs.Logs;
@@ -22,6 +23,8 @@ import java.util.List;
 
 /// Installs the process's log as the flags describe it. Immutable.
 final class LogSetup {
+    private static final Log LOG = Log.of("etcdmain");
+
     /// The default format depends on the release, which a joining member learns from its cluster. Its first lines wait
     /// so long for that, and are then written as text.
     private static final Duration WAIT_FOR_RELEASE = Duration.ofSeconds(5);
@@ -88,7 +91,10 @@ final class LogSetup {
     NodeFactory following(NodeFactory factory, Logs logs) {
         return (config, metrics, peerAccess, end) -> {
             var release = peerAccess.release();
-            release.onChange(next -> logs.format(format(next)));
+            release.onChange(next -> {
+                logs.format(format(next));
+                LOG.info("now presenting etcd " + next.text());
+            });
             var member = factory.start(config, metrics, peerAccess, end);
             logs.format(format(release.get()));
             return member;

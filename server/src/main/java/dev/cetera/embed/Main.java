@@ -1,5 +1,6 @@
 package dev.cetera.embed;
 
+import dev.cetera.config.Clustering;
 import dev.cetera.config.CommandLine;
 import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
@@ -13,6 +14,8 @@ import dev.cetera.logs.Log;
 import dev.cetera.logs.Logs;
 import dev.cetera.node.RemovedException;
 import dev.cetera.tls.ServerNames;
+import dev.cetera.version.Product;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -126,7 +129,7 @@ public final class Main {
                 LOG.warning("couldn't parse log level string: " + wrong + ", continuing with default levels");
             }
         }
-        greet(release);
+        greet(config, release);
         notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
         try {
             if (V2ProxyStep.isProxy(config)) {
@@ -194,8 +197,12 @@ public final class Main {
         return failed instanceof IOException told && told.getMessage() != null ? IoErrors.of(told) : failed.toString();
     }
 
-    private static void greet(Version release) {
+    private static void greet(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
+        boolean isNew = Cetera.isNew(config);
+        boolean joins = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
+        LOG.info("Cetera " + Product.version() + ", presenting "
+                + (joins ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));
         LOG.info("etcd Version: " + release.text());
         LOG.info("Git SHA: Not provided");
         LOG.info("Go Version: java" + Runtime.version());
@@ -205,6 +212,15 @@ public final class Main {
         // A member that needs more ends with a line of the JVM's that doesn't say what helps.
         LOG.info("heap of at most " + (Runtime.getRuntime().maxMemory() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
+        if (isNew
+                && !joins
+                && release.equals(Releases.DEFAULT)
+                && !config.settings().isSet("initial-cluster-release")
+                && config.settings().text("proxy").equals("off")) {
+            LOG.notice("the new cluster has the default release " + release.shortText()
+                    + "; for another, create it with --initial-cluster-release=latest (" + Releases.NEWEST.shortText()
+                    + "), or run 'ceteractl cluster upgrade latest' later");
+        }
     }
 
     private static void log(Note note) {

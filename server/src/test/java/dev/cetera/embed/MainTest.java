@@ -469,7 +469,9 @@ final class MainTest {
     void theClientPortIsReservedButRefusesConnectionsUntilTheMemberServes() throws Exception {
         var fake = new Fake(new CompletableFuture<>());
         int port = freePort();
-        var config = withClientUrls("http://" + QUIET + ":" + port);
+        var config = withClientUrls("http://" + QUIET + ":" + port).toBuilder()
+                .set("initial-cluster", "a=http://127.0.0.1:1,b=http://127.0.0.1:2")
+                .build();
         try (var cetera = Cetera.start(config, fake, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
@@ -481,6 +483,19 @@ final class MainTest {
             assertThat(http.send(page(port, "/version"), BodyHandlers.ofString())
                             .statusCode())
                     .isEqualTo(200);
+        }
+    }
+
+    @Test
+    void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
+        int port = freePort();
+        try (var _ = Cetera.start(
+                        withClientUrls("http://" + QUIET + ":" + port),
+                        new Fake(new CompletableFuture<>()),
+                        _ -> {},
+                        _ -> {});
+                var socket = new Socket(QUIET, port)) {
+            assertThat(socket.isConnected()).isTrue();
         }
     }
 

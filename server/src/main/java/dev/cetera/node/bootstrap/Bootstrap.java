@@ -61,6 +61,7 @@ public final class Bootstrap {
     /// @param unfinished a compaction that the last shutdown interrupted
     /// @param recovered the state from which raft starts
     /// @param remotes members that are not yet in this member's log
+    /// @param forced whether `--force-new-cluster` took effect
     public record Result(
             long memberId,
             long clusterId,
@@ -70,7 +71,8 @@ public final class Bootstrap {
             Wal wal,
             Disk disk,
             Snapshots snapshots,
-            List<Member> remotes)
+            List<Member> remotes,
+            boolean forced)
             implements Closeable {
         /// Lets go of the files, for whoever can't go on from here.
         @Override
@@ -91,6 +93,7 @@ public final class Bootstrap {
     private final CredentialProviders credentialProviders;
     private final NodeEnvironment around;
     private final Snapshots snapshots;
+    private final ForceNewClusterGuard forceGuard;
 
     /// Open files that a failed start must close.
     private final List<Closeable> opened = new ArrayList<>();
@@ -102,6 +105,7 @@ public final class Bootstrap {
         this.watchers = watchers;
         this.credentialProviders = new CredentialProviders(around.hashing(), around.tokens());
         this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
+        this.forceGuard = new ForceNewClusterGuard(disk, config, around);
     }
 
     /// Opens the data directory, and creates it for a new member.
@@ -116,6 +120,7 @@ public final class Bootstrap {
             var v2Deprecation = new V2Deprecation(config.settings());
             bootstrap.prepareDirectories();
             var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart(v2Deprecation) : bootstrap.begin();
+            bootstrap.forceGuard.recordStart();
             booted = true;
             return member;
         } finally {
@@ -215,7 +220,8 @@ public final class Bootstrap {
                 wal,
                 disk,
                 snapshots,
-                initialState.remotes());
+                initialState.remotes(),
+                false);
     }
 
     /// Every founder's log begins with all founders as members, already committed. That of a member that joins
@@ -287,24 +293,31 @@ public final class Bootstrap {
                 .set(new StartRelease(disk, config)
                         .ofRestart(memberId, members.now().version(), recovered.entries(), backend, around.peers()));
         v2Deprecation.check(around.release().get(), snapshot, hasV2Content, recovered);
-        if (isLeftBehind(memberId, recovered, machine.machine())) {
+        boolean forced = forceGuard.shouldForce(replay.metadata(), recovered, machine.machine());
+        if (isLeftBehind(memberId, recovered, machine.machine(), forced)) {
             recovered = goOnBehind(wal, recovered, machine.machine());
         }
-        recovered = switch (config.clustering().restart()) {
-            case AS_MEMBER -> {
-                LearnerLimit.check(
-                        config, members.now().members(), members.now().version());
-                LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
-                        + " at commit index " + recovered.hardState().commit());
-                yield recovered;
-            }
-            case ALONE -> forceAlone(wal, memberId, clusterId, recovered, machine.machine());
-        };
+        if (forced) {
+            recovered = forceAlone(wal, memberId, clusterId, recovered, machine.machine());
+        } else {
+            LearnerLimit.check(config, members.now().members(), members.now().version());
+            LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
+                    + " at commit index " + recovered.hardState().commit());
+        }
         // What a founder's log begins with is committed; one that joined knows nobody before it is given something.
         boolean knowsNobody = recovered.hardState().commit() == 0;
         List<Member> remotes = knowsNobody ? new ExistingCluster(config, around).others() : List.of();
         return new Result(
-                memberId, clusterId, machine.machine(), machine.unfinished(), recovered, wal, disk, snapshots, remotes);
+                memberId,
+                clusterId,
+                machine.machine(),
+                machine.unfinished(),
+                recovered,
+                wal,
+                disk,
+                snapshots,
+                remotes,
+                forced);
     }
 
     /// Refuses the backend of a newer release before any file is changed.
@@ -403,11 +416,12 @@ public final class Bootstrap {
     /// Whether the log ends before what the database holds, and nobody else can send what it lacks: the two are
     /// copies of different moments, or a disk has lost what it had confirmed. New entries at those indexes would
     /// be taken for old ones and passed over, and their clients would wait in vain.
-    private boolean isLeftBehind(long memberId, RecoveredState recovered, StateMachine machine) throws IOException {
+    private boolean isLeftBehind(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
+            throws IOException {
         var backend = machine.backend();
         long last = ForceNewCluster.lastIndex(recovered);
         long contained = backend.consistentIndex();
-        boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
+
         if (contained <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
             return false;
         }

@@ -91,6 +91,16 @@ final class ForceNewCluster {
                 && Set.of(MemberId.text(memberId)).containsAll(ids);
     }
 
+    /// Returns the members after all entries of the log, committed or not. Does not change `machine`.
+    static List<Member> membersAtEndOfLog(RecoveredState log, StateMachine machine) throws IOException {
+        var members = machine.members().copy();
+        var conf = log.snapshot().conf();
+        for (var entry : log.entries()) {
+            conf = entry.index() <= machine.membershipIndex() ? conf : after(conf, entry, members);
+        }
+        return members.now().members();
+    }
+
     /// Where the log ends.
     static long lastIndex(RecoveredState before) {
         return before.entries().isEmpty()

@@ -68,6 +68,24 @@ final class RemoteCluster {
         return responses;
     }
 
+    /// Counts the members that respond, except those whose URL now belongs to another cluster. A member that is still
+    /// starting reports its version but not yet its cluster, and counts.
+    int countRunning(List<Member> members, long clusterId) throws StartException {
+        var pending = members.stream().map(peerClient::versions).toList();
+        int running = 0;
+        for (int i = 0; i < members.size(); i++) {
+            try {
+                var _ = await(pending.get(i), VERSION_NANOS);
+            } catch (PeerException _) {
+                continue;
+            }
+            boolean isForeign = ask(members.get(i).peerUrls(), VERSION_NANOS) instanceof Found(var view)
+                    && view.clusterId() != clusterId;
+            running += isForeign ? 0 : 1;
+        }
+        return running;
+    }
+
     /// @throws PeerException  when there is no answer in time, or it is none
     /// @throws StartException when this start is being given up
     static <T> T await(CompletableFuture<T> answer, long nanos) throws PeerException, StartException {

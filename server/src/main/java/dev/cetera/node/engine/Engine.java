@@ -4,7 +4,6 @@ import dev.cetera.api.Refusal;
 import dev.cetera.apply.StateMachine;
 import dev.cetera.auth.PasswordHasher;
 import dev.cetera.cluster.Membership;
-import dev.cetera.config.Clustering;
 import dev.cetera.config.ReleaseDefaults;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.DiskFullException;
@@ -197,7 +196,7 @@ public final class Engine implements RaftReceiver {
                 transport,
                 peerClient,
                 time,
-                config.clustering().restart() == Clustering.Restart.ALONE,
+                result.forced(),
                 this::resumeApplying);
         this.divergenceCheck = new DivergenceCheck(
                 memberId, members::now, this::progress, this::linearize, transport, peerClient, time);

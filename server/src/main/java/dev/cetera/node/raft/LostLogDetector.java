@@ -1,6 +1,7 @@
 package dev.cetera.node.raft;
 
 import dev.cetera.cluster.MemberId;
+import dev.cetera.node.StartException;
 import dev.cetera.raft.Message;
 import dev.cetera.raft.Raft;
 import dev.cetera.raft.StepError;
@@ -47,7 +48,8 @@ final class LostLogDetector {
     /// @throws IOException if the log was lost
     void check(Raft raft) throws IOException {
         if (confirmation != null) {
-            throw new IOException("this member's raft log was lost or truncated: it ends at index " + raft.lastIndex()
+            throw new StartException("this member's raft log was lost or truncated: it ends at index "
+                    + raft.lastIndex()
                     + ", but leader " + MemberId.text(confirmation.from()) + " has its acknowledgement of index "
                     + confirmation.commit() + "; remove the member ('member remove "
                     + MemberId.text(confirmation.to())

@@ -6,9 +6,11 @@ import dev.cetera.api.etcdserverpb.DowngradeResponse;
 import dev.cetera.auth.Authorization;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.Membership;
+import dev.cetera.logs.Log;
 import dev.cetera.node.Callback;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.version.Feature;
+import dev.cetera.version.Releases;
 import dev.cetera.version.Version;
 import dev.cetera.version.VersionPolicy;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Handles etcd's Downgrade call. It only records the target; the leader then lowers the cluster version, and ends the
 /// downgrade when all members run the target. Thread-safe: stateless.
 final class DowngradeRequests {
+    private static final Log LOG = Log.of("etcdserver");
+
     private final Engine engine;
     private final RaftRequests requests;
 
@@ -53,6 +57,11 @@ final class DowngradeRequests {
     }
 
     private void cancel(Membership now, Callback<DowngradeResponse> callback) {
+        var version = now.version();
+        if (version != null && VersionPolicy.isUpgrade(version, Releases.NEWEST.withoutPatch())) {
+            LOG.notice("cancelling a downgrade does not raise the cluster version " + version.shortText()
+                    + "; 'ceteractl cluster upgrade' does");
+        }
         if (now.downgradeTarget() != null) {
             propose(null, now, callback);
         } else if (Feature.DOWNGRADE.in(now.version())) {

@@ -70,7 +70,7 @@ public final class MemberRuntime implements AutoCloseable {
             if (restarts && config.clustering().initialCheck()) {
                 await(check.initial());
             }
-            member.run(config, check);
+            member.run(config, check, new MembershipCheck(member.engine, config, around.peers()));
             started = true;
             return member;
         } finally {
@@ -107,13 +107,15 @@ public final class MemberRuntime implements AutoCloseable {
                 new LeadershipHandover(engine, engine.link(), engine.time(), config.requestTimeoutNanos());
     }
 
-    private void run(MemberConfig config, CorruptionCheck check) {
+    private void run(MemberConfig config, CorruptionCheck check, MembershipCheck membershipCheck) {
         engine.loops().forEach(Loop::start);
         engine.tick();
         scheduler.every(new CoalescingTicker(engine::tick, engine.time(), config.tickMillis()), config.tickMillis());
         scheduler.every(engine::commit, millis(config, "backend-batch-interval", COMMIT_MILLIS));
         scheduler.every(engine::sweep, SWEEP_MILLIS);
         scheduler.every(engine::purge, PURGE_MILLIS);
+        scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);
+        var _ = published.thenRun(membershipCheck::confirm);
         long checkNanos = config.clustering().checkIntervalNanos();
         if (checkNanos > 0) {
             LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");

@@ -295,6 +295,72 @@ class BootstrapInClusterTest {
         }
     }
 
+    /// Recovers member `a` with the flag, and lets `d` join it.
+    private static InMemoryCluster regrown() throws Exception {
+        var cluster = InMemoryCluster.started("a", "b", "c");
+        for (var one : cluster.all.values()) {
+            one.stop();
+        }
+        var survivor = cluster.one("a");
+        survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+        survivor.start();
+        cluster.untilLed();
+        newcomer(cluster, "a=http://a:2380,d=http://d:2380").start();
+        cluster.untilLed();
+        return cluster;
+    }
+
+    @Test
+    void aForgottenFlagIsIgnoredWhileTheOtherMembersRespond() throws Exception {
+        try (var cluster = regrown()) {
+            var survivor = cluster.one("a");
+            survivor.kill();
+
+            survivor.start();
+            cluster.untilLed();
+
+            assertThat(survivor.engine().confState().voters()).containsExactlyInAnyOrder(survivor.id(), 77L);
+        }
+    }
+
+    @Test
+    void aSecondRecoveryWorksWhenTheOtherMembersDoNotRespond() throws Exception {
+        try (var cluster = regrown()) {
+            var survivor = cluster.one("a");
+            survivor.kill();
+            cluster.one("d").paused = true;
+            cluster.reportsVersion = _ -> {
+                cluster.time.skip(6_000);
+                return false;
+            };
+
+            survivor.start();
+            cluster.one("d").kill();
+            cluster.untilLed();
+
+            assertThat(survivor.engine().confState().voters()).containsExactly(survivor.id());
+        }
+    }
+
+    @Test
+    void theFlagTakesEffectAgainAfterAStartWithoutIt() throws Exception {
+        try (var cluster = regrown()) {
+            var survivor = cluster.one("a");
+            var forced = survivor.config;
+            survivor.stop();
+            survivor.config = forced.withClustering(Clustering.DEFAULTS);
+            survivor.start();
+            survivor.kill();
+
+            survivor.config = forced;
+            survivor.start();
+            cluster.one("d").kill();
+            cluster.untilLed();
+
+            assertThat(survivor.engine().confState().voters()).containsExactly(survivor.id());
+        }
+    }
+
     @Test
     void aMemberForcedToBeAloneKeepsWhatOnlyItsDatabaseKnowsToBeCommitted() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {

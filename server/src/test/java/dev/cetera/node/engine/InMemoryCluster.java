@@ -81,7 +81,7 @@ public final class InMemoryCluster implements AutoCloseable {
         /// Loops that don't turn.
         public final Set<Engine.Stage> stuck = new HashSet<>();
 
-        final List<Throwable> fatal = new ArrayList<>();
+        public final List<Throwable> fatal = new ArrayList<>();
         final List<Membership> told = new ArrayList<>();
         public final List<dev.cetera.cluster.Member> remotes = new ArrayList<>();
         private boolean compactionDue;
@@ -322,12 +322,12 @@ public final class InMemoryCluster implements AutoCloseable {
     boolean reportsTruly;
 
     /// The members that respond to a request for their version.
-    Predicate<One> reportsVersion = _ -> true;
+    public Predicate<One> reportsVersion = _ -> true;
 
     /// By member ID, the etcd releases that are reported instead of a member's own.
     final Map<Long, String> fixedReleases = new LinkedHashMap<>();
 
-    private final PeerClient peerClient = new Questions();
+    public final PeerClient peerClient = new Questions();
 
     /// Who answers questions.
     public Predicate<One> asking = _ -> true;

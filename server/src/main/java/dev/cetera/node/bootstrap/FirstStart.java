@@ -1,0 +1,120 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.IoErrors;
+import dev.cetera.disk.LockKind;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.logs.Log;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.raft.EntryType;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/// Undoes a failed first start. Its WAL would otherwise keep the member's ID and cluster, and override the corrected
+/// flags of the next start.
+///
+/// Only what the start has created is deleted, and never a vote or an entry that another member may rely on. Immutable.
+public final class FirstStart {
+    private static final Log LOG = Log.of("etcdserver");
+
+    /// Reaches the files in `member/snap` and `member/wal`.
+    private static final int MAX_DEPTH = 2;
+
+    private final Disk disk;
+    private final MemberConfig config;
+    private final Set<Path> existing;
+
+    /// Notes what exists before a member without a WAL starts.
+    public FirstStart(Disk disk, MemberConfig config) throws IOException {
+        this.disk = disk;
+        this.config = config;
+        this.existing = Set.copyOf(paths());
+    }
+
+    /// Deletes the new directories that are empty. For a start that failed before it had locked any file.
+    public void removeEmptyDirectories() {
+        try {
+            for (var path : paths()) {
+                if (!existing.contains(path)
+                        && disk.isDirectory(path)
+                        && disk.list(path).isEmpty()) {
+                    disk.delete(path);
+                }
+            }
+        } catch (IOException failed) {
+            warn(failed);
+        }
+    }
+
+    /// Deletes the new files. For a member that is closed, and has exchanged no message with a peer or client.
+    public void removeFiles() {
+        try (var backend = disk.open(config.backendFile(), OpenMode.CREATE)) {
+            if (existing.contains(config.backendFile()) || !backend.tryLock(LockKind.FLOCK)) {
+                return;
+            }
+            // First, because a WAL without a backend can start and a backend without a WAL cannot.
+            disk.delete(config.backendFile());
+            disk.syncDirectory(config.snapDir());
+            for (var path : paths()) {
+                if (!existing.contains(path) && !disk.isDirectory(path)) {
+                    disk.delete(path);
+                }
+            }
+            LOG.info("deleted the files of this failed first start from " + config.dataDir());
+        } catch (IOException failed) {
+            warn(failed);
+        }
+        removeEmptyDirectories();
+    }
+
+    /// Deletes the new files of a closed member, unless it has voted for another member or has stored anything from a
+    /// leader.
+    public void removeFilesIfUnused() {
+        try {
+            var log = Wal.read(disk, config.logDir(), Wal.SnapshotMark.NONE);
+
+            long vote = log.hardState().vote();
+            // The entries of term 1 are those that every initial member derives from its flags.
+            if ((vote == 0 || vote == log.metadata().nodeId())
+                    && log.hardState().commit() <= log.entries().size()
+                    && log.entries().stream()
+                            .allMatch(entry -> entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE)
+                    && disk.list(config.snapDir()).stream().noneMatch(name -> name.contains(".snap"))) {
+                removeFiles();
+            }
+        } catch (IOException failed) {
+            warn(failed);
+        }
+    }
+
+    private void warn(IOException failed) {
+        LOG.warning("cannot clean up after the failed first start (" + IoErrors.of(failed) + "); empty "
+                + config.dataDir() + " before the next start");
+    }
+
+    /// Lists the member's files and directories, each directory after its contents.
+    private List<Path> paths() throws IOException {
+        var paths = new ArrayList<Path>();
+        if (config.walDir() != null) {
+            collect(config.logDir(), 1, paths);
+        }
+        collect(config.memberDir(), MAX_DEPTH, paths);
+        collect(config.dataDir(), 0, paths);
+        return paths.stream().distinct().toList();
+    }
+
+    private void collect(Path path, int depth, List<Path> paths) throws IOException {
+        if (depth > 0 && disk.isDirectory(path)) {
+            for (var name : disk.list(path)) {
+                collect(path.resolve(name), depth - 1, paths);
+            }
+        }
+        if (disk.exists(path)) {
+            paths.add(path);
+        }
+    }
+}

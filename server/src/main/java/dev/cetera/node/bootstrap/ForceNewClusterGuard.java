@@ -1,0 +1,110 @@
+package dev.cetera.node.bootstrap;
+
+import dev.cetera.apply.StateMachine;
+import dev.cetera.cluster.Member;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.config.Clustering;
+import dev.cetera.disk.Disk;
+import dev.cetera.disk.OpenMode;
+import dev.cetera.logs.Log;
+import dev.cetera.node.StartException;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.NodeEnvironment;
+import dev.cetera.raft.RecoveredState;
+import dev.cetera.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Ignores a `--force-new-cluster` that was left in the flags after a recovery, where it would remove the members that
+/// have joined since.
+///
+/// The file `member/forced-new-cluster` exists while the last start had the flag; etcd ignores that file. A repeated
+/// flag takes effect only if the cluster has no quorum with this member, which is the case in a second real recovery.
+///
+/// Confined to the thread that opens the member.
+final class ForceNewClusterGuard {
+    private static final Log LOG = Log.of("etcdserver");
+
+    /// How long the other members get to respond. After an outage they may start later than this one.
+    private static final int WAIT_ELECTION_TIMEOUTS = 10;
+
+    private final Disk disk;
+    private final MemberConfig config;
+    private final NodeEnvironment environment;
+    private final Path marker;
+
+    ForceNewClusterGuard(Disk disk, MemberConfig config, NodeEnvironment environment) {
+        this.disk = disk;
+        this.config = config;
+        this.environment = environment;
+        this.marker = config.memberDir().resolve("forced-new-cluster");
+    }
+
+    private boolean hasFlag() {
+        return config.clustering().restart() == Clustering.Restart.ALONE;
+    }
+
+    /// Returns whether this restart is to remove the other members.
+    boolean shouldForce(Wal.Metadata identity, RecoveredState log, StateMachine machine) throws IOException {
+        if (!hasFlag() || !disk.exists(marker)) {
+            return hasFlag();
+        }
+        // A joining member without entries has nothing to recover.
+        boolean isEmpty =
+                ForceNewCluster.lastIndex(log) == 0 && machine.backend().consistentIndex() == 0;
+        if (!isEmpty && !hasQuorum(identity, ForceNewCluster.membersAtEndOfLog(log, machine))) {
+            return true;
+        }
+        LOG.warning("ignoring --force-new-cluster, because the previous start had it too and the cluster needs no"
+                + " recovery; remove the flag. To remove the other members nevertheless, stop them first");
+        return false;
+    }
+
+    /// Records whether this start has the flag. Called after the recovery is durable, so that an interrupted one is
+    /// repeated.
+    void recordStart() throws IOException {
+        if (hasFlag() == disk.exists(marker)) {
+            return;
+        }
+        if (hasFlag()) {
+            disk.open(marker, OpenMode.CREATE).close();
+        } else {
+            disk.delete(marker);
+        }
+        disk.syncDirectory(config.memberDir());
+    }
+
+    /// Returns false for a cluster of one member, where the flag removes no member.
+    private boolean hasQuorum(Wal.Metadata identity, List<Member> members) throws StartException {
+        var others = members.stream()
+                .filter(member -> member.id() != identity.nodeId())
+                .toList();
+        if (others.isEmpty()) {
+            return false;
+        }
+        var otherVoters = others.stream().filter(member -> !member.learner()).toList();
+        long voters = members.stream().filter(member -> !member.learner()).count();
+        long ownVote = voters - otherVoters.size();
+        long deadline = environment.time().nanos() + WAIT_ELECTION_TIMEOUTS * config.electionNanos();
+        var remote = new RemoteCluster(environment.peers());
+        while (2 * (ownVote + remote.countRunning(otherVoters, identity.clusterId())) <= voters) {
+            if (environment.time().nanos() - deadline >= 0) {
+                LOG.warning("too few of the " + voters + " voting members of cluster "
+                        + MemberId.text(identity.clusterId()) + " respond; --force-new-cluster takes effect again");
+                return false;
+            }
+            pause();
+        }
+        return true;
+    }
+
+    private void pause() throws StartException {
+        try {
+            Thread.sleep(config.tickMillis());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new StartException("interrupted while querying the other members", interrupted);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package dev.cetera.node.runtime;
+
+import dev.cetera.cluster.BadClusterException;
+import dev.cetera.cluster.InitialCluster;
+import dev.cetera.cluster.MemberId;
+import dev.cetera.node.StartException;
+import dev.cetera.node.engine.Engine;
+import dev.cetera.node.spi.MemberConfig;
+import dev.cetera.node.spi.PeerClient;
+import dev.cetera.node.spi.PeerClient.ClusterView;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Stops a starting member that can never join its cluster, and would otherwise wait for a leader indefinitely. That
+/// is so if most of its peers belong to another cluster that is in service, or if it has no data and they do not list
+/// its ID. A removed member that has data learns of its removal from the peer protocol instead.
+///
+/// A peer's member list may lag, so the verdict needs a majority of the peers in several consecutive rounds.
+///
+/// Thread-safe: an atomic admits one round at a time.
+final class MembershipCheck {
+    static final long ROUND_MILLIS = 3000;
+    static final int CONFIRMATIONS = 3;
+
+    private final Engine engine;
+    private final MemberConfig config;
+    private final PeerClient peers;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicInteger confirmations = new AtomicInteger();
+
+    /// Set once a leader is known, which proves that this member belongs to its cluster.
+    private volatile boolean confirmedMember;
+
+    MembershipCheck(Engine engine, MemberConfig config, PeerClient peers) {
+        this.engine = engine;
+        this.config = config;
+        this.peers = peers;
+    }
+
+    /// Called every [#ROUND_MILLIS].
+    void round() {
+        if (isMember() || !running.compareAndSet(false, true)) {
+            return;
+        }
+        var responses = peerUrls().stream()
+                .map(url -> peers.members(url).handle((view, _) -> Optional.ofNullable(view)))
+                .toList();
+        var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+                .thenRun(() -> evaluate(
+                        responses.stream().flatMap(each -> each.join().stream()).toList(), responses.size()))
+                .whenComplete((_, _) -> running.set(false));
+    }
+
+    /// Records that the member has been published.
+    void confirm() {
+        confirmedMember = true;
+    }
+
+    private boolean isMember() {
+        if (!confirmedMember && engine.status().leader() != 0) {
+            confirm();
+        }
+        return confirmedMember;
+    }
+
+    /// Returns one URL of each other voter. A member without entries knows them only from its flags.
+    private List<String> peerUrls() {
+        if (!hasNoEntries()) {
+            return engine.membership().members().stream()
+                    .filter(member -> member.id() != engine.memberId() && !member.learner())
+                    .flatMap(member -> member.peerUrls().stream().limit(1))
+                    .toList();
+        }
+        try {
+            var cluster = InitialCluster.parse(config.initialCluster());
+            return cluster.names().stream()
+                    .filter(name -> !name.equals(config.name()))
+                    .map(name -> cluster.urls(name).getFirst())
+                    .toList();
+        } catch (BadClusterException _) {
+            return List.of();
+        }
+    }
+
+    private boolean hasNoEntries() {
+        return engine.status().commit() == 0;
+    }
+
+    private void evaluate(List<ClusterView> views, int peerCount) {
+        var excluding = views.stream().filter(this::excludesThisMember).toList();
+        if (2 * excluding.size() <= peerCount || isMember()) {
+            confirmations.set(0);
+        } else if (confirmations.incrementAndGet() == CONFIRMATIONS) {
+            engine.fail(new StartException(explain(excluding.getFirst())));
+        }
+    }
+
+    private boolean excludesThisMember(ClusterView view) {
+        if (view.clusterId() != engine.clusterId()) {
+            return view.members().stream()
+                    .anyMatch(member -> !member.clientUrls().isEmpty());
+        }
+        return hasNoEntries()
+                && !view.members().isEmpty()
+                && view.members().stream().noneMatch(member -> member.id() == engine.memberId());
+    }
+
+    private String explain(ClusterView view) {
+        var self = "member " + MemberId.text(engine.memberId());
+        var cause = view.clusterId() == engine.clusterId()
+                ? self + " is not a member of cluster " + MemberId.text(view.clusterId()) + " any more"
+                : self + " belongs to cluster " + MemberId.text(engine.clusterId()) + ", but its peers run cluster "
+                        + MemberId.text(view.clusterId()) + " (cluster ID mismatch)";
+        var listed = view.members().stream()
+                .filter(member -> !Collections.disjoint(member.peerUrls(), config.peerUrls()))
+                .findFirst();
+        var add = "run 'member add " + config.name() + " --peer-urls=" + String.join(",", config.peerUrls()) + "', ";
+        var membershipSteps = listed.isEmpty()
+                ? add
+                : listed.get().clientUrls().isEmpty()
+                        ? ""
+                        : "run 'member remove " + MemberId.text(listed.get().id()) + "', " + add;
+        return cause + "; to join them, " + membershipSteps + "move " + config.memberDir()
+                + (config.walDir() == null ? "" : " and " + config.logDir())
+                + " aside, and start with --initial-cluster-state=existing";
+    }
+}
