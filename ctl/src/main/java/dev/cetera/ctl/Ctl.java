@@ -73,9 +73,22 @@ public final class Ctl {
         if (action == null) {
             boolean bare = arguments.stream().noneMatch(each -> each.startsWith("-"));
             page(line.command(), bare ? Help.Trigger.INSTEAD_OF_A_COMMAND : Help.Trigger.WHEN_ASKED_FOR);
+            suggestSubcommand(line);
             return ExitCode.SUCCESS.code();
         }
         return act(action, line, arguments);
+    }
+
+    /// etcdctl responds to an unknown subcommand with the group's help alone.
+    private void suggestSubcommand(CommandLine<Session> line) {
+        var similar = line.words().isEmpty()
+                ? List.<String>of()
+                : line.command().similar(line.words().getFirst());
+        if (!similar.isEmpty()) {
+            terminal.out().flush();
+            terminal.err().println("Did you mean this?");
+            similar.forEach(name -> terminal.err().println("\t" + line.command().name() + " " + name));
+        }
     }
 
     private int act(Command.Action<Session> action, CommandLine<Session> line, List<String> arguments) {

@@ -36,6 +36,12 @@ class CtlTest {
     }
 
     @Test
+    void aSubcommandIsSuggestedWithItsGroup() {
+        assertThat(CommandResult.line("doctor").err()).contains("Did you mean this?\n\tcluster doctor\n");
+        assertThat(CommandResult.line("member", "lst").err()).isEqualTo("Did you mean this?\n\tmember list\n");
+    }
+
+    @Test
     void anUnknownFlagIsToldAroundThePageOfItsCommand() {
         var commandResult = CommandResult.line("get", "--nosuch");
         assertThat(commandResult.code()).isEqualTo(1);

@@ -6,10 +6,12 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.ctl.rpc.RpcException;
+import dev.cetera.mvcc.KvHash;
 import dev.cetera.version.Feature;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
 
@@ -19,9 +21,16 @@ final class AlarmChecks {
     private static final Pattern IN_STATUS =
             Pattern.compile("(?:memberID:\\s*(\\d{1,20})\\s+)?alarm:\\s*(NOSPACE|CORRUPT)");
 
+    /// What the finding of a NOSPACE alarm needs to know.
+    ///
+    /// @param compacted not positive if there was no compaction, or if that is unknown
+    /// @param largestPrefixes from [PrefixSizes]; may be empty
+    record Space(long revision, long compacted, String largestPrefixes) {}
+
     private AlarmChecks() {}
 
-    static void run(ClusterClient client, List<Sample> samples, Findings findings) {
+    /// @param hashes by member ID
+    static void run(ClusterClient client, List<Sample> samples, Map<Long, KvHash> hashes, Findings findings) {
         var members = samples.stream().map(Sample::last).toList();
         var source = members.stream()
                 .filter(member -> member.status() == null || !member.status().getIsLearner())
@@ -35,8 +44,15 @@ final class AlarmChecks {
                 .map(MemberState::name)
                 .findFirst()
                 .orElse(id == 0 ? Findings.CLUSTER : Long.toHexString(id));
-        for (var alarm : alarms(client, source, findings)) {
-            report(alarm, names.apply(alarm.getMemberID()), source.revision(), findings);
+        var alarms = alarms(client, source, findings);
+        boolean isFull = alarms.stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
+        var hash = hashes.get(source.id());
+        var space = new Space(
+                source.revision(),
+                hash == null ? 0 : hash.compactRevision(),
+                isFull ? PrefixSizes.ofMember(client, source, findings) : "");
+        for (var alarm : alarms) {
+            report(alarm, names.apply(alarm.getMemberID()), space, findings);
         }
     }
 
@@ -77,8 +93,7 @@ final class AlarmChecks {
         return alarms;
     }
 
-    /// @param revision the cluster's revision, for the remedy
-    static void report(AlarmMember alarm, String member, long revision, Findings findings) {
+    static void report(AlarmMember alarm, String member, Space space, Findings findings) {
         switch (alarm.getAlarm()) {
             case CORRUPT ->
                 findings.add(
@@ -88,15 +103,16 @@ final class AlarmChecks {
                         "the CORRUPT alarm is active, so the cluster refuses requests for keys",
                         (alarm.getMemberID() == 0
                                         ? "# Replace the members whose hashes differ."
-                                        : Remedies.replace(alarm.getMemberID()))
+                                        : findings.replacement(alarm.getMemberID()))
                                 + "\nceteractl alarm disarm");
             case NOSPACE ->
                 findings.add(
                         findings.target() == null ? Severity.UNSAFE : Severity.WARNING,
                         Check.ALARM_NOSPACE,
                         member,
-                        "the NOSPACE alarm is active, so the cluster refuses writes",
-                        StorageChecks.reclaim(revision) + "\nceteractl alarm disarm");
+                        "the NOSPACE alarm is active, so the cluster refuses writes"
+                                + (space.largestPrefixes().isEmpty() ? "" : "; " + space.largestPrefixes()),
+                        StorageChecks.reclaim(space.revision(), space.compacted()) + "\nceteractl alarm disarm");
             case NONE, UNRECOGNIZED -> {}
         }
     }

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import java.util.List;
 
@@ -36,6 +37,19 @@ final class AvailabilityChecks {
                         member.name(),
                         "is " + lag + " entries behind the cluster",
                         "ceteractl endpoint status --cluster  # if it does not catch up, check its disk and network");
+            }
+        }
+    }
+
+    static void unpromotedLearners(List<MemberState> reached, List<Member> listed, Findings findings) {
+        for (var member : reached) {
+            if (listed.stream().anyMatch(each -> each.getID() == member.id() && each.getIsLearner())) {
+                findings.add(
+                        Severity.WARNING,
+                        Check.LEARNER_NOT_PROMOTED,
+                        member.name(),
+                        "is a learner, so it does not count towards the quorum",
+                        Remedies.promote(member.id()));
             }
         }
     }

@@ -11,8 +11,7 @@ import java.util.stream.Collectors;
 /// Compares the revisions, auth revisions and member lists of live members. A value counts only if it was the same in
 /// both samples of its member. Stateless.
 final class ConsistencyChecks {
-    private static final String REPLACE_DIFFERING =
-            "ceteractl member remove ID  # for the member that differs; then add it again";
+    private static final String REPLACE_DIFFERING = "# Replace the member that differs:\n" + Remedies.REPLACE_ANY;
 
     private ConsistencyChecks() {}
 

@@ -1,5 +1,6 @@
 package dev.cetera.ctl.doctor;
 
+import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.ctl.doctor.HashCheck.Hashed;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.CorruptionException;
@@ -30,10 +31,19 @@ final class DirectoryChecks {
             }
         }
         for (var member : members) {
+            member.configuration()
+                    .v2Store()
+                    .members()
+                    .forEach(listed -> findings.describeMember(listed.id(), listed.name(), listed.peerUrls()));
             new MembershipChecks(member, findings).run();
             TargetChecks.ofFiles(member, findings);
             var backend = member.backend();
-            StorageChecks.quota(member.name(), backend.sizeBytes(), 0, backend.revision(), findings);
+            StorageChecks.quota(
+                    member.name(),
+                    backend.sizeBytes(),
+                    0,
+                    StorageChecks.reclaim(backend.revision(), backend.compacted()),
+                    findings);
         }
         var clusters = ConsistencyChecks.differences(
                 members,
@@ -66,7 +76,8 @@ final class DirectoryChecks {
                 Check.DIRECTORY_DAMAGED,
                 Findings.CLUSTER,
                 directory.path() + " cannot be used: " + IoErrors.of(failure),
-                "ceteractl member remove ID  # then add the member again; without a quorum, use another directory or a backup");
+                "# Without a quorum, recover from another directory or a backup. With one, replace the member:\n"
+                        + Remedies.REPLACE_ANY);
     }
 
     private static void compareHashes(List<StoppedMember> members, Findings findings) throws IOException {
@@ -98,7 +109,7 @@ final class DirectoryChecks {
                         Check.DIRECTORY_DAMAGED,
                         member.name(),
                         IoErrors.of(e),
-                        Remedies.replace(member.id()));
+                        findings.replacement(member.id()));
             }
         }
         HashCheck.compare(hashes, findings);
@@ -129,11 +140,14 @@ final class DirectoryChecks {
         });
     }
 
-    private static void replicatedState(StoppedMember member, Findings findings) {
+    private static void replicatedState(StoppedMember member, Findings findings) throws IOException {
         var backend = member.backend();
+        boolean isFull = member.alarms().stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
+        var space = new AlarmChecks.Space(
+                backend.revision(), backend.compacted(), isFull ? PrefixSizes.ofBackend(backend.file()) : "");
         for (var alarm : member.alarms()) {
             var name = alarm.getMemberID() == 0 ? Findings.CLUSTER : member.nameOf(alarm.getMemberID());
-            AlarmChecks.report(alarm, name, backend.revision(), findings);
+            AlarmChecks.report(alarm, name, space, findings);
         }
         for (var listed : member.configuration().v2Store().members()) {
             if (!listed.started() && listed.id() != member.id()) {

@@ -40,10 +40,14 @@ public final class Doctor {
                 var samples = client.sampleAgain(members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
                 ConsistencyChecks.run(samples, findings);
-                AlarmChecks.run(client, samples, findings);
+                AlarmChecks.run(client, samples, hashes, findings);
                 samples.forEach(sample -> StorageChecks.run(
                         sample.last(), hashes.get(sample.last().id()), findings));
                 ReleaseChecks.run(client, members, findings);
+                if (target == null) {
+                    AvailabilityChecks.unpromotedLearners(members.reached(), members.listed(), findings);
+                    WebAccessCheck.run(client, members.reached(), findings);
+                }
             }
             CertificateCheck.run(client, members, Instant.now(), findings);
         }

@@ -3,8 +3,10 @@ package dev.cetera.ctl.doctor;
 import dev.cetera.version.Feature;
 import dev.cetera.version.Version;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,7 @@ final class Findings {
     static final String CLUSTER = "";
 
     private final Set<Finding> all = new LinkedHashSet<>();
+    private final Map<Long, String> addCommands = new HashMap<>();
     private final @Nullable Version target;
 
     Findings(@Nullable Version target) {
@@ -46,6 +49,16 @@ final class Findings {
         all.add(new Finding(severity, check.id(), member, message, remedy));
     }
 
+    /// Notes a member's name and peer URLs for [#replacement].
+    void describeMember(long id, String name, List<String> peerUrls) {
+        addCommands.put(id, Remedies.add(name.isEmpty() ? "NAME" : name, peerUrls));
+    }
+
+    /// Returns the remedy that replaces a member with an empty one.
+    String replacement(long id) {
+        return Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_ANY));
+    }
+
     void notChecked(String member, String message, String remedy) {
         add(Severity.INFO, Check.NOT_CHECKED, member, message, remedy);
     }
@@ -61,7 +74,9 @@ final class Findings {
 
     /// Returns the findings, the most severe first, and otherwise in the order of their addition.
     List<Finding> sorted() {
+        boolean lacksQuorum = isUnsafe(CLUSTER, Check.NO_QUORUM);
         return all.stream()
+                .map(finding -> lacksQuorum ? Remedies.withoutQuorum(finding) : finding)
                 .sorted(Comparator.comparing(Finding::severity).reversed())
                 .toList();
     }

@@ -18,13 +18,24 @@ public final class FindingsPrinter {
 
     private FindingsPrinter() {}
 
-    /// Returns the lines of each finding and its remedy. Control characters are escaped.
+    /// Returns the lines of each finding and its remedy. A remedy that is part of an earlier one is not repeated.
+    /// Control characters are escaped.
     public static List<String> lines(List<Finding> findings) {
         var lines = new ArrayList<String>();
+        var printed = new ArrayList<Finding>();
         for (var finding : findings) {
             var member = finding.member().isEmpty() ? "" : " (" + finding.member() + ")";
             lines.add("%-8s %s%s: %s".formatted(finding.severity(), finding.check(), member, finding.message()));
-            finding.remedy().lines().forEach(line -> lines.add(INDENT + (line.startsWith("#") ? "" : "$ ") + line));
+            var steps = finding.remedy().lines().toList();
+            var earlier = printed.stream()
+                    .filter(each -> each.remedy().lines().toList().containsAll(steps))
+                    .findFirst();
+            if (earlier.isEmpty()) {
+                steps.forEach(line -> lines.add(INDENT + (line.startsWith("#") ? "" : "$ ") + line));
+                printed.add(finding);
+            } else if (!steps.isEmpty()) {
+                lines.add(INDENT + "# See the remedy of " + earlier.get().check() + " above.");
+            }
         }
         return lines.stream().map(FindingsPrinter::escape).toList();
     }
@@ -41,6 +52,10 @@ public final class FindingsPrinter {
     private static String verdict(List<Finding> findings, @Nullable Version target) {
         var highest = Severity.highest(findings);
         var result = "Result: " + status(highest) + ".";
+        if (highest == Severity.INFO
+                && findings.stream().anyMatch(finding -> finding.check().equals(Check.RECOVERY.id()))) {
+            return "Result: the directories are intact. They do not show whether the cluster has a quorum.";
+        }
         if (target == null) {
             return result;
         }

@@ -217,7 +217,7 @@ final class HashCheck {
                     Check.HASH_MISMATCH,
                     each.name(),
                     "its keys differ from those of the majority" + detail,
-                    Remedies.replace(each.id()));
+                    findings.replacement(each.id()));
         }
     }
 }

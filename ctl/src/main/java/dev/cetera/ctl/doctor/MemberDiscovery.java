@@ -59,7 +59,33 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                             () -> missing(member, probes));
         }
         reached.forEach(this::reportHidden);
+        source.members()
+                .forEach(member -> findings.describeMember(member.getID(), member.getName(), member.getPeerURLsList()));
+        reportDeadEndpoints(given, source.members(), reached);
         return new Members(source.members(), reached);
+    }
+
+    /// Reports the given endpoints that do not respond, unless a member that has that address is reported instead.
+    private void reportDeadEndpoints(List<Probe> given, List<Member> members, List<MemberState> reached) {
+        var reported = members.stream()
+                .filter(member -> reached.stream().noneMatch(state -> state.id() == member.getID()))
+                .flatMap(member -> member.getClientURLsList().stream())
+                .map(MemberDiscovery::withoutScheme)
+                .toList();
+        for (var probe : given) {
+            if (probe.state() == null && !reported.contains(withoutScheme(probe.endpoint()))) {
+                findings.add(
+                        Severity.WARNING,
+                        Check.ENDPOINT_UNREACHABLE,
+                        Findings.CLUSTER,
+                        probe.failure(),
+                        "# Correct the endpoints of the clients that use it. The members' URLs are shown by:\nceteractl member list");
+            }
+        }
+    }
+
+    private static String withoutScheme(String url) {
+        return url.replaceFirst("^[a-z]+://", "");
     }
 
     /// Whether a URL was given, or belongs to a member that responded at a given endpoint. In the second case the URL

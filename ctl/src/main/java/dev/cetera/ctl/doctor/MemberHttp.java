@@ -17,7 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Sends GET requests to the client ports of members, with a timeout and a limit on the size of a response.
+/// Sends requests to the client ports of members, with a timeout and a limit on the size of a response.
 /// Thread-safe.
 ///
 /// `/health` must never be requested: older releases answer it by proposing a v2 entry, which crashes etcd 3.6.
@@ -68,6 +68,21 @@ final class MemberHttp implements AutoCloseable {
     }
 
     Response get(String endpoint, String path) throws InterruptedException {
+        return send(endpoint, path, HttpRequest.newBuilder());
+    }
+
+    /// Sends what a script of another site may send without a CORS preflight.
+    Response postFromForeignOrigin(String endpoint, String path, String body) throws InterruptedException {
+        return send(
+                endpoint,
+                path,
+                HttpRequest.newBuilder()
+                        .header("Origin", "http://doctor.invalid")
+                        .header("Content-Type", "text/plain")
+                        .POST(HttpRequest.BodyPublishers.ofString(body)));
+    }
+
+    private Response send(String endpoint, String path, HttpRequest.Builder builder) throws InterruptedException {
         var address = EndpointAddress.parse(endpoint);
         if (address.isSocketFile()) {
             return Response.NONE;
@@ -75,8 +90,8 @@ final class MemberHttp implements AutoCloseable {
         var scheme = isSecure(endpoint) ? "https://" : "http://";
         HttpRequest request;
         try {
-            request = HttpRequest.newBuilder(URI.create(scheme + address.authority() + path))
-                    .build();
+            request =
+                    builder.uri(URI.create(scheme + address.authority() + path)).build();
         } catch (IllegalArgumentException _) {
             // Java's URIs do not allow all host names, such as those with an underscore.
             return Response.NONE;

@@ -25,6 +25,18 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
                     "# To use the host again, add a new member with an empty data directory.");
             return;
         }
+        var self = current.v2Store().member(stopped.id());
+        if (stopped.log().lastTerm() <= 1
+                && stopped.backend().revision() <= 1
+                && (self == null || self.clientUrls().isEmpty())) {
+            findings.add(
+                    Severity.WARNING,
+                    Check.MEMBER_NEVER_JOINED,
+                    stopped.name(),
+                    "has never been in contact with a leader, so "
+                            + stopped.directory().path() + " holds its member ID and no data",
+                    "# If the member was added again or its bootstrap flags have changed since, delete the directory.\n# Otherwise start the member.");
+        }
         rows.members().forEach(this::checkRow);
         Stream.concat(current.raft().voters().stream(), current.raft().learners().stream())
                 .forEach(this::checkMember);
@@ -66,7 +78,7 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
         var listed = stopped.configuration().v2Store().member(id);
         if (listed != null
                 && listed.learner() != stopped.configuration().raft().learners().contains(id)) {
-            report(Check.LEARNER_MISMATCH, learnerMismatch("v2 store", listed), Remedies.replace(id));
+            report(Check.LEARNER_MISMATCH, learnerMismatch("v2 store", listed), findings.replacement(id));
         }
     }
 
@@ -99,7 +111,7 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
 
     private String repair() {
         return inUse()
-                ? Remedies.replace(stopped.id())
+                ? findings.replacement(stopped.id())
                 : "# Start Cetera on the directory. It rewrites the rows at cluster version 3.4 and later.";
     }
 

@@ -160,11 +160,7 @@ final class ReleaseChecks {
         }
         var count = "the cluster has " + learners.size() + (learners.size() == 1 ? " learner" : " learners");
         var remedy = String.join(
-                "\n",
-                learners.stream()
-                        .skip(limit)
-                        .map(id -> "ceteractl member promote " + Long.toHexString(id) + "  # or remove it")
-                        .toList());
+                "\n", learners.stream().skip(limit).map(Remedies::promote).toList());
         var target = findings.target();
         if (target != null && !Feature.CONFIGURABLE_LEARNER_LIMIT.in(target)) {
             findings.add(

@@ -1,12 +1,21 @@
 package dev.cetera.ctl.doctor;
 
 import dev.cetera.version.Version;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /// The remedies that several checks share. Stateless.
 final class Remedies {
     static final String EXAMINE_DIRECTORY =
             "ceteractl cluster doctor --data-dir DIR  # on each member, while it is stopped";
     static final String USE_ROOT = "ceteractl cluster doctor --user root";
+    static final String ADD_ANY = "ceteractl member add NAME --peer-urls URLS";
+
+    /// Replaces a member that the operator has to choose.
+    static final String REPLACE_ANY = replace("ceteractl member remove NAME", ADD_ANY);
+
+    private static final Pattern NEEDS_QUORUM =
+            Pattern.compile("(?m)^ceteractl (member (add|remove|promote)|compaction|alarm|downgrade|user|auth)\\b");
 
     private Remedies() {}
 
@@ -18,8 +27,34 @@ final class Remedies {
         return "ceteractl member remove " + Long.toHexString(memberId);
     }
 
-    static String replace(long memberId) {
-        return remove(memberId) + "  # then add the member again, with an empty data directory";
+    static String promote(long memberId) {
+        return "ceteractl member promote " + Long.toHexString(memberId) + "  # or remove it";
+    }
+
+    static String add(String name, List<String> peerUrls) {
+        return "ceteractl member add " + quote(name) + " --peer-urls " + quote(String.join(",", peerUrls));
+    }
+
+    /// @param addCommand from [#add], or [#ADD_ANY]
+    static String replace(long memberId, String addCommand) {
+        return replace(remove(memberId), addCommand);
+    }
+
+    private static String replace(String removeCommand, String addCommand) {
+        return removeCommand + "\n# Stop the member, and move its data directory aside.\n" + addCommand
+                + "\n# Start it with the variables that `member add` prints.";
+    }
+
+    /// Adapts a finding's remedy to a cluster without a quorum, where nothing can be proposed.
+    static Finding withoutQuorum(Finding finding) {
+        var remedy = finding.remedy();
+        if (finding.check().equals(Check.MEMBER_UNREACHABLE.id())
+                || finding.check().equals(Check.MEMBER_NOT_STARTED.id())) {
+            remedy = "# Start it, or add its address to --endpoints.";
+        } else if (NEEDS_QUORUM.matcher(remedy).find()) {
+            remedy = "# Restore the quorum first, then run the doctor again.";
+        }
+        return new Finding(finding.severity(), finding.check(), finding.member(), finding.message(), remedy);
     }
 
     /// Quotes a word for a POSIX shell where that is needed. Control characters are escaped, because a line break would

@@ -13,6 +13,9 @@ final class StorageChecks {
     private static final long MAX_HISTORY_REVISIONS = 100_000;
     private static final long MIN_LATENCY_SAMPLES = 100;
 
+    /// A large backend needs longer than the default of 5 s.
+    private static final String LONG_TIMEOUT = " --command-timeout 10m";
+
     private StorageChecks() {}
 
     /// @param hash null if the member reported none
@@ -28,14 +31,19 @@ final class StorageChecks {
         long quota = status != null && status.getDbSizeQuota() != 0
                 ? status.getDbSizeQuota()
                 : metrics.value("etcd_server_quota_backend_bytes").orElse(0);
-        quota(member.name(), size, quota, member.revision(), findings);
+        quota(
+                member.name(),
+                size,
+                quota,
+                reclaim(member.revision(), hash == null ? 0 : hash.compactRevision()),
+                findings);
         if (inUse > 0 && size - inUse > Math.max(inUse, MIN_FRAGMENTED_BYTES)) {
             findings.add(
                     Severity.INFO,
                     Check.FRAGMENTATION,
                     member.name(),
                     "only " + GoHumanize.bytes(inUse) + " of its backend's " + GoHumanize.bytes(size) + " are in use",
-                    "ceteractl defrag --endpoints " + Remedies.quote(member.endpoint()));
+                    "ceteractl defrag --endpoints " + Remedies.quote(member.endpoint()) + LONG_TIMEOUT);
         }
         // Go's metric is 0 from a restart to the next compaction in some releases, so 0 says nothing.
         long compacted = hash != null
@@ -49,7 +57,7 @@ final class StorageChecks {
     }
 
     /// @param quota 0 if it is unknown, and negative if there is none
-    static void quota(String member, long size, long quota, long revision, Findings findings) {
+    static void quota(String member, long size, long quota, String remedy, Findings findings) {
         long percent = percent(size, quota);
         // Above the default, either an alarm is reported or the quota is a larger one.
         if (percent >= QUOTA_WARNING_PERCENT && (quota != 0 || percent <= 100)) {
@@ -61,7 +69,7 @@ final class StorageChecks {
                             + (quota == 0
                                     ? "default quota; the configured one is not visible"
                                     : "quota of " + GoHumanize.bytes(quota)),
-                    reclaim(revision) + "  # or raise --quota-backend-bytes");
+                    remedy);
         }
     }
 
@@ -69,12 +77,15 @@ final class StorageChecks {
         return quota < 0 ? 0 : size * 100 / (quota == 0 ? DEFAULT_QUOTA_BYTES : quota);
     }
 
-    static String reclaim(long revision) {
-        return compact(revision) + "\nceteractl defrag --cluster";
+    /// Returns the remedy for a full backend. Compacting the same revision twice is an error, so that step is left out.
+    static String reclaim(long revision, long compacted) {
+        return "# If live keys fill the quota, raise --quota-backend-bytes, or delete some and run the doctor again.\n"
+                + (revision > 0 && revision == compacted ? "" : compact(revision) + "\n") + "ceteractl defrag --cluster"
+                + LONG_TIMEOUT;
     }
 
     private static String compact(long revision) {
-        return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION");
+        return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION") + LONG_TIMEOUT;
     }
 
     /// A busy cluster has a long history even with regular compactions. That matters only once it takes much space.

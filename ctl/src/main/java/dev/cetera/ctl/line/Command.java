@@ -178,11 +178,21 @@ public final class Command<S> {
         return beginning == 1 ? found : null;
     }
 
-    /// Commands that may have been meant by `word`.
-    List<String> similar(String word) {
-        return children.stream()
+    /// Returns the commands that may have been meant by `word`. If no child is similar, those of the subgroups are
+    /// searched, and returned with their group's name.
+    public List<String> similar(String word) {
+        var names = children.stream()
                 .map(Command::name)
                 .filter(name -> name.startsWith(word) || EditDistance.between(word, name) <= 2)
+                .toList();
+        if (!names.isEmpty()) {
+            return names;
+        }
+        return children.stream()
+                .flatMap(group -> group.children.stream()
+                        .map(Command::name)
+                        .filter(name -> EditDistance.between(word, name) <= 1)
+                        .map(name -> group.name() + " " + name))
                 .toList();
     }
 }

@@ -2,6 +2,7 @@ package dev.cetera.ctl.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,33 @@ final class FindingsPrinterTest {
                         "WARNING  quota (a\\u001b[2J\\u000a$(b)'): is full",
                         "         # First:",
                         "         $ use 'a\\u001b[2J\\u000a$(b)'\\'''");
+    }
+
+    @Test
+    void aSharedRemedyIsPrintedOnce() {
+        var findings = List.of(
+                new Finding(Severity.UNSAFE, "alarm-nospace", "a", "is full", "defrag\ndisarm"),
+                new Finding(Severity.WARNING, "quota", "b", "is full", "defrag"));
+
+        assertThat(FindingsPrinter.lines(findings))
+                .containsExactly(
+                        "UNSAFE   alarm-nospace (a): is full",
+                        "         $ defrag",
+                        "         $ disarm",
+                        "WARNING  quota (b): is full",
+                        "         # See the remedy of alarm-nospace above.");
+    }
+
+    @Test
+    void prefixesEndAtTheSecondSeparatorOrBeforeANumber() {
+        var sizes = new PrefixSizes();
+        for (var key :
+                List.of("/registry/pods/a/b", "/registry/pods/c", "/registry/pods/d", "job7", "job12", "a:b\n:c")) {
+            sizes.add(ByteString.copyFromUtf8(key), 1000);
+        }
+
+        assertThat(sizes.describe("here"))
+                .isEqualTo("the largest prefixes here: \"/registry/pods/\" 3.0 kB, \"job\" 2.0 kB, \"a:b\\n:\" 1.0 kB");
     }
 
     @Test

@@ -192,6 +192,8 @@ class CeteractlInteropTest {
             new Known("lease revoke 1234( -w \\w+)?", "3.3 ends this one with an empty line"),
             new Known("member list( -w (table|fields))?", "3.4 also shows who is a learner"),
             new Known("endpoint status( -w (table|fields))?", "3.4 shows more of the answer"),
+            new Known("(member remove|move-leader) zz( -w \\w+)?", "ceteractl takes names, and lists the members"),
+            new Known("txn( -w \\w+)?", "ceteractl explains an early end of the input"),
             new Known("alarm \\w+ -w fields", "etcdctl crashes when there is no alarm"),
             new Known(
                     "member promote 1234( -w \\w+)?",

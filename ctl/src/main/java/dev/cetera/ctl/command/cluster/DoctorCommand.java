@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.cluster;
 
+import dev.cetera.ctl.doctor.ConnectionFlags;
 import dev.cetera.ctl.doctor.DataDirectory;
 import dev.cetera.ctl.doctor.Doctor;
 import dev.cetera.ctl.doctor.FindingsPrinter;
@@ -31,7 +32,11 @@ final class DoctorCommand {
         }
         var target = target(session);
         var directories = directories(session);
-        var findings = directories.isEmpty() ? Doctor.examine(session, target) : Doctor.examine(directories, target);
+        var findings = directories.isEmpty()
+                ? Doctor.examine(session, target).stream()
+                        .map(finding -> ConnectionFlags.addTo(finding, session.flags()))
+                        .toList()
+                : Doctor.examine(directories, target);
         session.print(FindingsPrinter.report(findings, target));
         switch (Severity.highest(findings)) {
             case INFO -> {}

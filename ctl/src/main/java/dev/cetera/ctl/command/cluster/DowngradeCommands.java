@@ -1,5 +1,6 @@
 package dev.cetera.ctl.command.cluster;
 
+import dev.cetera.api.ceterapb.ChangeReleaseRequest;
 import dev.cetera.api.etcdserverpb.DowngradeRequest;
 import dev.cetera.api.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.cetera.api.etcdserverpb.MaintenanceGrpc;
@@ -7,6 +8,8 @@ import dev.cetera.ctl.line.Command;
 import dev.cetera.ctl.print.ClusterPrinter;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.Session;
+import dev.cetera.version.Releases;
+import dev.cetera.version.VersionPolicy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -26,10 +29,7 @@ public final class DowngradeCommands {
                             "enable <TARGET_VERSION>",
                             "Starts a downgrade to a version",
                             session -> run(session, DowngradeAction.ENABLE, target(session))),
-                    Command.of(
-                            "cancel",
-                            "Cancels the downgrade in progress",
-                            session -> run(session, DowngradeAction.CANCEL, ""))));
+                    Command.of("cancel", "Cancels the downgrade in progress", DowngradeCommands::cancel)));
 
     private DowngradeCommands() {}
 
@@ -38,6 +38,27 @@ public final class DowngradeCommands {
         session.needs(session.words().size() == 1, "too many arguments");
         session.needs(!session.word(0).isEmpty(), "target version not provided");
         return session.word(0);
+    }
+
+    /// etcd members raise the cluster version again by themselves; a Cetera member keeps it until it is asked to.
+    private static void cancel(Session session) throws CommandException, IOException {
+        run(session, DowngradeAction.CANCEL, "");
+        var newest = Releases.NEWEST.shortText();
+        var request = ChangeReleaseRequest.newBuilder()
+                .setTarget(newest)
+                .setDryRun(true)
+                .build();
+        try {
+            var version =
+                    Releases.named(new ReleaseClient(session).change(request).getClusterVersion());
+            if (version != null && !version.equals(Releases.NEWEST)) {
+                session.complain("The cluster stays at release " + version.shortText()
+                        + ", because Cetera raises it only on request: ceteractl cluster upgrade "
+                        + VersionPolicy.following(version).shortText());
+            }
+        } catch (CommandException | ReleaseClient.UnavailableException _) {
+            // No Cetera member responds. The cancellation has succeeded nevertheless.
+        }
     }
 
     private static void run(Session session, DowngradeAction action, String version)

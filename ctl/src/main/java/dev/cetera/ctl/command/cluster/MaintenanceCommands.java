@@ -11,7 +11,6 @@ import dev.cetera.ctl.rpc.RpcException;
 import dev.cetera.ctl.session.CommandException;
 import dev.cetera.ctl.session.ExitCode;
 import dev.cetera.ctl.session.Session;
-import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.util.List;
 
@@ -59,12 +58,7 @@ public final class MaintenanceCommands {
 
     private static void moveLeader(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "move-leader command needs 1 argument");
-        long to;
-        try {
-            to = GoStrconv.parseUint(session.word(0), 16);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.badArguments(String.valueOf(e.getMessage()));
-        }
+        long to = MemberArgument.resolve(session, session.word(0));
         var rpc = session.rpc();
         try {
             for (var endpoint : session.target().endpoints()) {

@@ -1,6 +1,7 @@
 package dev.cetera.ctl.command.cluster;
 
 import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.MemberAddRequest;
 import dev.cetera.api.etcdserverpb.MemberAddResponse;
 import dev.cetera.api.etcdserverpb.MemberListRequest;
@@ -36,14 +37,19 @@ public final class MemberCommands {
                             MemberCommands::add,
                             Flag.text("peer-urls", "", "the new member's peer URLs, separated by commas"),
                             Flag.bool("learner", false, "add the member as a non-voting learner")),
-                    Command.of("remove <memberID>", "Removes a member permanently", MemberCommands::remove),
+                    Command.of(
+                            "remove <memberID>",
+                            "Removes a member permanently, given its ID or name",
+                            MemberCommands::remove),
                     Command.of(
                             "update <memberID> [options]",
-                            "Changes a member's peer URLs",
+                            "Changes a member's peer URLs, given its ID or name",
                             MemberCommands::update,
                             Flag.text("peer-urls", "", "the member's new peer URLs, separated by commas")),
                     Command.<Session>of(
-                                    "promote <memberID>", "Makes a learner a voting member", MemberCommands::promote)
+                                    "promote <memberID>",
+                                    "Makes a learner a voting member, given its ID or name",
+                                    MemberCommands::promote)
                             .telling("""
                                     Makes a non-voting learner a voting member of the cluster.
                                     """),
@@ -131,6 +137,13 @@ public final class MemberCommands {
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(linearizable).build());
         session.print(ClusterPrinter.members(answer, session.out()));
+        var learners =
+                answer.getMembersList().stream().filter(Member::getIsLearner).toList();
+        boolean isForPeople = session.format() == Format.SIMPLE || session.format() == Format.TABLE;
+        if (!learners.isEmpty() && isForPeople && !session.has(Feature.CTL_LEARNER_COLUMNS)) {
+            // On standard error, because scripts parse the columns.
+            session.complain("Learners, which do not vote: " + MemberArgument.describe(learners));
+        }
     }
 
     private static List<String> urls(Session session) throws CommandException {
@@ -139,12 +152,8 @@ public final class MemberCommands {
         return Arrays.asList(urls.split(",", -1));
     }
 
-    private static long id(Session session) throws CommandException {
+    private static long id(Session session) throws CommandException, IOException {
         session.needs(session.words().size() == 1, "member ID is not provided");
-        try {
-            return GoStrconv.parseUint(session.word(0), 16);
-        } catch (IllegalArgumentException e) {
-            throw CommandException.badArguments("bad member ID arg (" + e.getMessage() + "), expecting ID in Hex");
-        }
+        return MemberArgument.resolve(session, session.word(0));
     }
 }

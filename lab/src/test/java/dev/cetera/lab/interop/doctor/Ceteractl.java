@@ -38,10 +38,11 @@ record Ceteractl(List<String> globalFlags) {
                     .toList();
         }
 
-        /// Returns the problems without those that depend on the installed patch releases and on this machine's disk.
+        /// Returns the problems without those of etcd's defaults, the installed patch releases and this machine's disk.
         List<String> faults() {
             return problems().stream()
-                    .filter(problem -> !problem.matches("WARNING (patch-bugs|upgrade-path|slow-disk) .*"))
+                    .filter(problem ->
+                            !problem.matches("WARNING (patch-bugs|upgrade-path|slow-disk|open-to-web-pages)\\b.*"))
                     .toList();
         }
 

@@ -74,6 +74,9 @@ class LiveDoctorInteropTest {
                 "the writes are committed", () -> cluster.status(member).getDbSize() >= 800_000);
         var full = ctl.doctor("");
         assertThat(full.faults()).contains("UNSAFE alarm-nospace m1");
+        assertThat(full.messages("alarm-nospace").getFirst()).endsWith("of live keys: \"big\" 100 kB, \"key\" 8 B");
+        // Cetera's default at release 3.3 rejects foreign origins.
+        assertThat(full.of("open-to-web-pages")).hasSize(release.equals("cetera") ? 0 : 1);
         assertThat(ctl.doctor("--target 3.7").faults())
                 .contains("WARNING alarm-nospace m1")
                 .noneMatch(each -> each.startsWith("UNSAFE"));
@@ -108,11 +111,19 @@ class LiveDoctorInteropTest {
         cluster.moveLeader(first);
         cluster.direct(first).putAll(50, LiveDoctorInteropTest::put);
         assertThat(ctl.doctor("").findings())
-                .allMatch(finding -> finding.check().equals("slow-disk"));
+                .allMatch(finding -> finding.check().matches("slow-disk|open-to-web-pages"));
+        String dead;
+        try (var closed = Ports.hold()) {
+            dead = "--endpoints=127.0.0.1:" + closed.getLocalPort();
+        }
+        assertThat(ctl.with(dead).doctor("").faults()).containsExactly("WARNING endpoint-unreachable");
 
         raiseCorruptAlarm(cluster, cluster.member(1));
         cluster.member(2).kill();
         assertThat(ctl.doctor("").faults()).containsExactly("UNSAFE alarm-corrupt m2", "WARNING member-unreachable m3");
+        assertThat(ctl.doctor("").of("alarm-corrupt").getFirst().remedy())
+                .contains("ceteractl member add m2 --peer-urls "
+                        + cluster.member(1).peerUrl() + " --endpoints=" + first.endpoint());
         ctl.ok("alarm disarm");
         assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE member-unreachable m3");
 
@@ -124,6 +135,7 @@ class LiveDoctorInteropTest {
                 .startsWith("UNSAFE   no-quorum: no member has a leader; 1 of 3 respond\n")
                 .contains(
                         "WARNING  member-unreachable (m2): " + cluster.member(1).endpoint() + ": connection refused")
+                .doesNotContain("member remove")
                 .endsWith("\nResult: unsafe.\n");
 
         first.kill();
@@ -160,13 +172,21 @@ class LiveDoctorInteropTest {
         assertThat(ctl.doctor("--target 3.3").faults()).containsExactly("UNSAFE learners");
 
         var absent = Long.toHexString(cluster.idOf(cluster.addLearner("absent", first), first));
-        assertThat(ctl.doctor("").faults()).containsExactly("WARNING member-not-started " + absent);
+        assertThat(ctl.doctor("").faults())
+                .containsExactly("WARNING member-not-started " + absent, "WARNING learner-not-promoted learner");
         assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE member-not-started " + absent);
         var report = ctl.doctor("--target 3.5");
         assertThat(report.faults()).containsExactly("UNSAFE member-not-started " + absent, "UNSAFE learners");
 
         applyRemedy(ctl, report.of("member-not-started").getFirst());
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
+
+        assertThat(ctl.run("member list").err())
+                .matches("Learners, which do not vote: \\p{XDigit}+ \\(\"learner\"\\)\n");
+        assertThat(ctl.run("member promote other").err())
+                .contains("no member has the name or ID \"other\"", "(\"m1\")");
+        ctl.ok("member promote learner");
+        assertThat(ctl.doctor("").faults()).isEmpty();
     }
 
     @ParameterizedTest
@@ -176,6 +196,8 @@ class LiveDoctorInteropTest {
         var ctl = Ceteractl.at(member);
         ctl.ok("user add root:secret");
         ctl.ok("auth enable");
+        assertThat(ctl.with("--user=root:secret").doctor("").of("open-to-web-pages"))
+                .isEmpty();
         assertThat(ctl.with("--user=root:secret").doctor("--target 3.6").faults())
                 .as("with v3 users only")
                 .isEmpty();

@@ -1,0 +1,56 @@
+package dev.cetera.ctl.command.cluster;
+
+import dev.cetera.api.etcdserverpb.ClusterGrpc;
+import dev.cetera.api.etcdserverpb.Member;
+import dev.cetera.api.etcdserverpb.MemberListRequest;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves the argument of a command that takes a member's hexadecimal ID or its name. Stateless.
+final class MemberArgument {
+    private MemberArgument() {}
+
+    /// Returns the member ID. A name such as `db1` is also a valid ID, and a member with that ID takes precedence.
+    static long resolve(Session session, String argument) throws CommandException, IOException {
+        session.needs(!argument.isEmpty(), "member ID is not provided");
+        Long id = parseId(argument);
+        // Generated IDs are practically never shorter. They need no lookup, so they work wherever they do with etcdctl.
+        if (id != null && argument.length() >= 12) {
+            return id;
+        }
+        List<Member> members = session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+                .getMembersList();
+        var named = members.stream()
+                .filter(member -> member.getName().equals(argument))
+                .toList();
+        if (id != null && (named.isEmpty() || members.stream().anyMatch(member -> member.getID() == id))) {
+            return id;
+        }
+        session.needs(
+                !named.isEmpty(),
+                "no member has the name or ID " + GoStrconv.quote(argument) + "; the members are " + describe(members));
+        session.needs(named.size() == 1, "several members have that name; use an ID: " + describe(named));
+        return named.getFirst().getID();
+    }
+
+    private static @Nullable Long parseId(String text) {
+        try {
+            return GoStrconv.parseUint(text, 16);
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+    }
+
+    /// Returns the IDs with the quoted names.
+    static String describe(List<Member> members) {
+        return members.stream()
+                .map(member -> Long.toHexString(member.getID()) + " ("
+                        + (member.getName().isEmpty() ? "unstarted" : GoStrconv.quote(member.getName())) + ")")
+                .collect(Collectors.joining(", "));
+    }
+}

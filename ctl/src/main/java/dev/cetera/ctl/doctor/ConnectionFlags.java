@@ -1,0 +1,47 @@
+package dev.cetera.ctl.doctor;
+
+import dev.cetera.ctl.line.Flags;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// Repeats the connection flags of the doctor's command line in its remedies, so that they run as printed. Variables
+/// need no repetition. Passwords and tokens are left out. Stateless.
+public final class ConnectionFlags {
+    private static final String PROGRAM = "ceteractl ";
+    private static final List<String> NAMES = List.of(
+            "endpoints",
+            "discovery-srv",
+            "discovery-srv-name",
+            "insecure-discovery",
+            "insecure-transport",
+            "insecure-skip-tls-verify",
+            "cacert",
+            "cert",
+            "key",
+            "user");
+
+    private ConnectionFlags() {}
+
+    public static Finding addTo(Finding finding, Flags flags) {
+        var remedy = finding.remedy().lines().map(line -> addTo(line, flags)).collect(Collectors.joining("\n"));
+        return new Finding(finding.severity(), finding.check(), finding.member(), finding.message(), remedy);
+    }
+
+    private static String addTo(String line, Flags flags) {
+        if (!line.startsWith(PROGRAM) || line.contains(" --data-dir ")) {
+            return line;
+        }
+        var added = new StringBuilder();
+        for (var name : NAMES) {
+            if (flags.isGiven(name) && !line.contains(" --" + name + " ")) {
+                var value = name.equals("user") ? flags.text(name).split(":", 2)[0] : flags.text(name);
+                added.append(" --").append(name).append('=').append(Remedies.quote(value));
+            }
+        }
+        // Behind the command, which scripts may match, and before a comment.
+        int comment = line.lastIndexOf("  # ");
+        boolean hasComment = comment >= 0
+                && line.chars().limit(comment).filter(c -> c == '\'').count() % 2 == 0;
+        return hasComment ? line.substring(0, comment) + added + line.substring(comment) : line + added;
+    }
+}

@@ -1,0 +1,45 @@
+package dev.cetera.lab.interop.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cetera.lab.cluster.Cluster;
+import dev.cetera.lab.cluster.Program;
+import dev.cetera.testkit.Evidence;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// A Cetera member that loses its disk in a cluster with a Go leader.
+@Tag("interop")
+class WipedMemberInteropTest {
+    @RegisterExtension
+    final Evidence evidence = new Evidence();
+
+    @Test
+    void itsFailedStartLeavesNothingAndItRejoinsAfterTheRemedy() throws Exception {
+        var go = Program.etcd("3.7").withFlags("--strict-reconfig-check=false");
+        var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(go, go, cetera));
+        var wiped = cluster.member(2);
+        var ctl = Ceteractl.at(cluster.member(0));
+        cluster.moveLeader(cluster.member(0));
+        Ceteractl.at(wiped).ok("put key value");
+        wiped.kill();
+        Files.move(wiped.dataDir(), evidence.directory().resolve("lost"));
+
+        wiped.launch(cetera, "--initial-cluster-state=existing");
+
+        assertThat(wiped.awaitExit()).isOne();
+        assertThat(wiped.logTail())
+                .contains("raft log was lost or truncated", "member remove")
+                .doesNotContain("\tat ");
+        assertThat(wiped.dataDir()).doesNotExist();
+
+        ctl.ok("member remove m3");
+        ctl.ok("member add m3 --peer-urls " + wiped.peerUrl());
+        wiped.start(cetera, "--initial-cluster-state=existing");
+        assertThat(Ceteractl.at(wiped).ok("get key --print-value-only")).isEqualTo("value\n");
+    }
+}
