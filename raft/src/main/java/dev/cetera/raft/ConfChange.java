@@ -3,13 +3,13 @@ package dev.cetera.raft;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A change of membership by one member.
+/// A membership change that affects one member.
 ///
-/// @param id      the proposer's request number, 0 for the entries that a new cluster starts with
-/// @param nodeId  the member that it is about; 0 makes it a change of nothing
-/// @param context the member's description, opaque here
+/// @param id the proposer's request ID, or 0 for the bootstrap entries of a new cluster
+/// @param nodeId the affected member; 0 makes the change a no-op
+/// @param context the member's description, which is opaque to raft
 public record ConfChange(long id, Type type, long nodeId, byte[] context) {
-    /// The order is that of raftpb's numbers.
+    /// The kind of change, in the order of raftpb's enum values.
     public enum Type {
         ADD_NODE,
         REMOVE_NODE,

@@ -4,30 +4,30 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Changes of membership in the form of etcd 3.4 and later: one by itself, or several by way of a joint
-/// configuration (§6), in which both the old and the new voters must agree until it is left. No etcd proposes
-/// them, but its raft understands them.
+/// A membership change in the format of etcd 3.4 and later. It is either a single change, or several that go through a
+/// joint configuration (§6), in which decisions need a quorum of both the old and the new voters. etcd never proposes
+/// this format, but its raft library supports it.
 ///
-/// @param changes the members that they are about; none leaves a joint configuration
-/// @param context opaque here
+/// @param changes the individual changes; an empty list leaves a joint configuration
+/// @param context application data, which is opaque to raft
 public record ConfChangeV2(Transition transition, List<Single> changes, byte[] context) {
-    /// How to get from the old configuration to the new one. The order is that of raftpb's numbers.
+    /// The transition from the old configuration to the new one, in the order of raftpb's enum values.
     public enum Transition {
-        /// Without a joint configuration if there is one change, else as [#JOINT_IMPLICIT].
+        /// Applies a single change directly, and several changes as [#JOINT_IMPLICIT] does.
         AUTO,
-        /// By a joint configuration, which the leader leaves as soon as it is applied.
+        /// Enters a joint configuration, which the leader leaves automatically once it is applied.
         JOINT_IMPLICIT,
-        /// By a joint configuration, which is left when somebody proposes so.
+        /// Enters a joint configuration, which the application must leave with another proposal.
         JOINT_EXPLICIT
     }
 
-    /// A change by one member; node 0 makes it a change of nothing.
+    /// A change that affects one member. Node ID 0 makes it a no-op.
     public record Single(ConfChange.Type type, long nodeId) {}
 
-    /// Leaves a joint configuration.
+    /// The change that leaves a joint configuration.
     public static final ConfChangeV2 LEAVE = new ConfChangeV2(Transition.AUTO, List.of(), Entry.NO_DATA);
 
-    /// For [Raft#confChanged] when the state machine has refused a change.
+    /// A no-op, to be passed to [Raft#confChanged] when the state machine has rejected a change.
     public static final ConfChangeV2 NOTHING =
             new ConfChangeV2(Transition.AUTO, List.of(new Single(ConfChange.Type.UPDATE_NODE, 0)), Entry.NO_DATA);
 
@@ -35,12 +35,12 @@ public record ConfChangeV2(Transition transition, List<Single> changes, byte[] c
         changes = List.copyOf(changes);
     }
 
-    /// Whether a joint configuration ends with it.
+    /// Returns whether this change leaves a joint configuration.
     public boolean leavesJoint() {
         return transition == Transition.AUTO && changes.isEmpty();
     }
 
-    /// Whether a joint configuration begins with it.
+    /// Returns whether this change enters a joint configuration.
     public boolean entersJoint() {
         return transition != Transition.AUTO || changes.size() > 1;
     }

@@ -2,7 +2,8 @@ package dev.cetera.raft;
 
 import java.util.List;
 
-/// The members of a configuration; the last three are only used in a joint one (etcd 3.4 and later).
+/// The members of a configuration. The last three components are used only in a joint configuration (etcd 3.4 and
+/// later).
 public record ConfState(
         List<Long> voters, List<Long> learners, List<Long> votersOutgoing, List<Long> learnersNext, boolean autoLeave) {
     public static final ConfState NONE = of(List.of());
@@ -18,12 +19,12 @@ public record ConfState(
         return new ConfState(voters, List.of(), List.of(), List.of(), false);
     }
 
-    /// The configuration after a committed change; one about node 0 changes nothing.
+    /// Returns the configuration after a committed change. A change for node ID 0 is a no-op.
     public ConfState with(ConfChange change) {
         return new Membership(this).with(change).conf();
     }
 
-    /// As [#with(ConfChange)], for a change in the newer form.
+    /// Like [#with(ConfChange)], for a [ConfChangeV2].
     public ConfState with(ConfChangeV2 change) {
         return new Membership(this).with(change).conf();
     }

@@ -3,10 +3,10 @@ package dev.cetera.raft;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// One entry of the log. Immutable: `data` is handed over and never modified afterwards.
+/// A raft log entry. Immutable: `data` is not copied and must not be modified afterwards.
 ///
-/// @param term  term of the leader that made it, at least 1
-/// @param index position in the log, at least 1
+/// @param term the term of the leader that created the entry, at least 1
+/// @param index the position in the log, at least 1
 public record Entry(long term, long index, EntryType type, byte[] data) {
     public static final byte[] NO_DATA = new byte[0];
 

@@ -1,11 +1,11 @@
 package dev.cetera.raft;
 
-/// What an entry's data is. The order is that of raftpb's numbers.
+/// The type of an entry's data, in the order of raftpb's enum values.
 public enum EntryType {
-    /// A request to the state machine, or nothing (the first entry of a leader's term).
+    /// A request to the state machine, or an empty entry such as the first one of a leader's term.
     NORMAL,
-    /// One [ConfChange].
+    /// A [ConfChange].
     CONF_CHANGE,
-    /// The joint form that etcd 3.4 and later understand.
+    /// A [ConfChangeV2], which etcd 3.4 and later support.
     CONF_CHANGE_V2
 }

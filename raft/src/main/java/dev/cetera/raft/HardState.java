@@ -1,10 +1,10 @@
 package dev.cetera.raft;
 
-/// What a member must remember over a restart (Raft §5.2, §5.4).
+/// The state that a member must persist across restarts (§5.2, §5.4).
 ///
-/// @param term   latest term seen
-/// @param vote   candidate voted for in that term, 0 for none
-/// @param commit highest index known to be committed; may lag, never leads
+/// @param term the latest term seen
+/// @param vote the candidate voted for in that term, or 0 if none
+/// @param commit the highest index known to be committed; it may be stale, but is never too high
 public record HardState(long term, long vote, long commit) {
     public static final HardState NONE = new HardState(0, 0, 0);
 }

@@ -36,14 +36,14 @@ final class Inflights {
         count++;
     }
 
-    /// The peer has everything up to `index`.
+    /// Frees the appends whose last index is at most `index`.
     void freeTo(long index) {
         while (count > 0 && ends[head] <= index) {
             freeFirst();
         }
     }
 
-    /// One place, for a peer that lives but doesn't acknowledge: its replies may have been lost.
+    /// Frees the oldest append. This unblocks a live peer whose acknowledgments may have been lost.
     void freeFirst() {
         head = (head + 1) % ends.length;
         count--;

@@ -3,11 +3,10 @@ package dev.cetera.raft;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A member while it leads: it feeds its peers, counts what they have, commits, and confirms reads. Confined
-/// to its machine.
+/// The leader role: replicates the log, tracks each peer's progress, advances the commit index and confirms reads.
+/// Confined to its [Raft].
 ///
-/// What a step changes is sent by [#flush], once for all steps in between: a hundred proposals become one
-/// append per peer.
+/// Appends are not sent until [#flush], so all proposals since the previous flush are batched per peer.
 final class Leader implements RoleState {
     /// etcd's threshold for promoting a learner.
     private static final double CAUGHT_UP_SHARE = 0.9;
@@ -19,8 +18,8 @@ final class Leader implements RoleState {
     private final Outbox outbox;
     private final ReadOnlyQueue readOnlyQueue = new ReadOnlyQueue();
 
-    /// Index of the first entry of this term. An entry is committed by counting only from here on (§5.4.2);
-    /// all before are committed along with it.
+    /// The index of the first entry of this term. Only entries from this index on are committed by counting
+    /// replicas (§5.4.2). Earlier entries are committed indirectly.
     private final long termStart;
 
     private Membership members;
@@ -30,26 +29,27 @@ final class Leader implements RoleState {
     private final LongUnaryOperator matchOfOthers = this::matchOfOther;
     private final LongUnaryOperator echoOf = this::echo;
 
-    /// The entry that others must take before this member steps aside; 0 when it isn't to.
+    /// The index that a quorum without this member must reach before [#stepAside] transfers leadership, or 0 if no
+    /// such transfer is pending.
     private long asideAt;
 
     private int ticksOfAside;
 
-    /// Data appended and not committed.
+    /// The total data size of the uncommitted entries.
     private long uncommittedBytes;
 
-    /// No configuration change is accepted before this index is applied. At first it is the end of the log
-    /// that the leader took over, which may contain one.
+    /// No configuration change is accepted until this index is applied. It starts at the last index of the
+    /// inherited log, which may contain an unapplied change.
     private long pendingConfiguration;
 
-    /// The peer that is to take over, 0 for none.
+    /// The target of the leadership transfer in progress, or 0 if there is none.
     private long transferee;
 
     private int ticksOfTransfer;
     private int ticksSinceHeartbeat;
     private int ticksSinceQuorumCheck;
 
-    /// The oldest outstanding write as of the last check of the quorum.
+    /// The sequence number of the oldest outstanding write at the last quorum check. Used to detect a stalled disk.
     private long oldestWriteAtCheck;
 
     enum Tick {
@@ -76,9 +76,9 @@ final class Leader implements RoleState {
         retireIfRemoved();
     }
 
-    // ---- counting ----
+    // Commit index
 
-    /// The leader's own log counts as far as it is durable.
+    /// Returns a member's match index. The leader's own match index is its last durable index.
     private long match(long id) {
         if (id == config.id()) {
             return writeTracker.durable();
@@ -91,7 +91,7 @@ final class Leader implements RoleState {
         return match(id) >= CAUGHT_UP_SHARE * Math.max(1, match(config.id()));
     }
 
-    /// How far every member has the log, learners and this one included.
+    /// Returns the lowest match index of all members, including learners and the leader.
     long matchOfAll() {
         long least = writeTracker.durable();
         for (var progress : peers) {
@@ -100,7 +100,7 @@ final class Leader implements RoleState {
         return least;
     }
 
-    /// As [#match], of those that are there without this member.
+    /// Like [#match], but returns 0 for the leader itself and for peers that are not recently active.
     private long matchOfOther(long id) {
         var progress = peer(id);
         return progress == null || !progress.active ? 0 : progress.match;
@@ -114,7 +114,7 @@ final class Leader implements RoleState {
         return progress == null ? 0 : progress.echoedRound;
     }
 
-    /// Commits what a quorum has by now.
+    /// Advances the commit index to the highest index of this term that a quorum has replicated.
     void count() {
         long reached = members.reached(matchOf);
         long before = log.committed();
@@ -141,7 +141,7 @@ final class Leader implements RoleState {
         return null;
     }
 
-    // ---- proposals ----
+    // Proposals
 
     boolean takesProposals() {
         return transferee == 0 && members.isVoter(config.id());
@@ -154,7 +154,7 @@ final class Leader implements RoleState {
         if (type != EntryType.NORMAL && (pendingConfiguration > log.applied() || !mayFollowNow(type, data))) {
             return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
         }
-        // A single proposal of any size fits when nothing else is waiting.
+        // A proposal of any size is accepted if there is no other uncommitted data.
         if (data.length > 0 && uncommittedBytes > 0 && uncommittedBytes > config.maxUncommittedBytes() - data.length) {
             return new ProposalResult.Refused(ProposalResult.Reason.TOO_MUCH_UNCOMMITTED);
         }
@@ -167,14 +167,15 @@ final class Leader implements RoleState {
         return new ProposalResult.Accepted(term, index);
     }
 
-    /// A joint configuration can only be left, and no other can. Of what was forwarded only this is known
-    /// here; the rest shows when it is applied.
+    /// Returns whether a configuration change is allowed in the current configuration. In a joint configuration the
+    /// only valid change is to leave it, and that change is invalid otherwise. A forwarded change is not decoded,
+    /// so only its type and length are checked here; the rest is validated at apply time.
     private boolean mayFollowNow(EntryType type, byte[] data) {
         boolean leaves = type == EntryType.CONF_CHANGE_V2 && data.length == 0;
         return members.isJoint() ? type == EntryType.CONF_CHANGE_V2 : !leaves;
     }
 
-    /// A joint configuration that nobody else ends is left once it is applied (§6).
+    /// Appends the entry that leaves an auto-leave joint configuration, once that configuration is applied (§6).
     void leaveJointIfDue() {
         if (members.conf().autoLeave() && pendingConfiguration <= log.applied()) {
             pendingConfiguration = log.lastIndex() + 1;
@@ -182,7 +183,7 @@ final class Leader implements RoleState {
         }
     }
 
-    // ---- replies ----
+    // Responses
 
     void accepted(Message.AppendAccepted reply) {
         var progress = peer(reply.from());
@@ -214,7 +215,7 @@ final class Leader implements RoleState {
         handOverTo(progress);
     }
 
-    /// Tells the peer to take over, if it is the one and has all that there is.
+    /// Sends `TimeoutNow` to the peer if it is the transferee and its log is up to date.
     private void handOverTo(Progress progress) {
         if (progress.id == transferee && progress.match == log.lastIndex()) {
             outbox.atOnce(new Message.TimeoutNow(progress.id, config.id(), term));
@@ -238,7 +239,7 @@ final class Leader implements RoleState {
                 }
             }
             case Replication.Probe probe -> {
-                // A reply to anything but the last probe is late.
+                // Ignore stale rejections: only the response to the latest probe counts.
                 if (reply.index() == probe.next - 1) {
                     long agree = Math.min(reply.index() - 1, lastThatMayAgree(reply));
                     probe.next = Math.max(agree, progress.match) + 1;
@@ -249,7 +250,8 @@ final class Leader implements RoleState {
         }
     }
 
-    /// The peer's log can't agree after the hint; with the hint's term, ours can't where its terms are higher.
+    /// Returns the highest index at which the peer's log may match the leader's. The hint is an upper bound. If the
+    /// peer also sent the term at the hint, the leader skips its own entries of higher terms.
     private long lastThatMayAgree(Message.AppendRejected reply) {
         if (reply.hintTerm() == 0 || reply.hint() < log.base()) {
             return reply.hint();
@@ -277,7 +279,8 @@ final class Leader implements RoleState {
             }
             case Replication.Snapshot _ -> {}
         }
-        // It may have been told before it could, as long as it had to apply a change of the configuration.
+        // Resend TimeoutNow: the transferee may have been unable to campaign because of an unapplied configuration
+        // change.
         handOverTo(progress);
     }
 
@@ -302,14 +305,14 @@ final class Leader implements RoleState {
         }
     }
 
-    /// Waits for a sign of life first: the peer needs time to install it, or to recover.
+    /// Switches to probing, paused until the peer responds. The peer needs time to install the snapshot or to recover.
     private static void probeAfterSnapshot(Progress progress, long next) {
         var probe = new Replication.Probe(next);
         probe.awaitingReply = true;
         progress.mode = probe;
     }
 
-    // ---- reads ----
+    // Reads
 
     void readIndex(long from, byte[] context) {
         if (log.committed() < termStart) {
@@ -327,9 +330,9 @@ final class Leader implements RoleState {
         }
     }
 
-    // ---- leadership ----
+    // Leadership
 
-    /// To itself ends a transfer to another.
+    /// Starts a leadership transfer. A transfer to the leader itself aborts the one in progress.
     void transferTo(long target) {
         if (target == transferee || !members.isVoter(target)) {
             return;
@@ -354,17 +357,18 @@ final class Leader implements RoleState {
         retireIfRemoved();
     }
 
-    /// A leader that is no voter any more doesn't just stop: the others might not know yet that its removal
-    /// is committed, need its vote, and not get it because its log is longer. It brings one of them up to its
-    /// own log and hands over.
+    /// Transfers leadership to the most up-to-date voter if this member is no longer a voter. Simply stepping down
+    /// is not enough: the others may not know that the removal is committed, so they would still need this member's
+    /// vote, which it would deny because its log is longer.
     private void retireIfRemoved() {
         if (!members.isVoter(config.id())) {
             transferToFurthest(matchOf);
         }
     }
 
-    /// The others may have all of the log and take no more, like this member. So a quorum of them has to take one
-    /// more entry first, within an election timeout: later this member may well be able to lead again.
+    /// Appends an empty entry, and transfers leadership once a quorum without this member has replicated it. The
+    /// entry shows that the others can still accept writes, which an up-to-date log alone does not. The attempt
+    /// expires after an election timeout, because this member may have recovered by then.
     void stepAside() {
         if (takesProposals() && members.reached(matchOfOthers) == log.lastIndex()) {
             asideAt = log.lastIndex() + 1;
@@ -398,7 +402,8 @@ final class Leader implements RoleState {
         peers = met;
     }
 
-    /// A newcomer counts as active until the next check, so that adding it doesn't bring the leader down.
+    /// Creates a peer's progress. The peer counts as active until the next quorum check, so that adding a member
+    /// does not make the leader step down.
     private Progress newPeer(long id) {
         var progress = new Progress(id, log.lastIndex() + 1);
         progress.active = true;
@@ -426,8 +431,9 @@ final class Leader implements RoleState {
         return Tick.STAYS;
     }
 
-    /// Whether a quorum was heard of since the last check, and this member's own disk has not stood still for
-    /// as long: others may do better then.
+    /// Returns whether a quorum has been active since the last check and the local disk has not stalled for that
+    /// whole period. A leader with a stalled disk steps down so that a healthy member can take over. Resets the
+    /// activity flags.
     private boolean mayGoOn() {
         boolean diskHangs = !members.isAlone(config.id()) && writeTracker.oldestOutstanding() == oldestWriteAtCheck;
         oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstanding();
@@ -442,18 +448,18 @@ final class Leader implements RoleState {
         return voteResult == Quorum.VoteResult.WON && !diskHangs;
     }
 
-    // ---- sending ----
+    // Sending
 
     private void heartbeat() {
         byte[] context = readOnlyQueue.context();
         for (var progress : peers) {
-            // Beyond its match the peer may hold entries of others, which must not be taken for committed.
+            // Cap the commit index at the match index: beyond it, the peer may hold entries from other leaders.
             long commit = Math.min(progress.match, writeTracker.sureCommit(members, log));
             outbox.atOnce(new Message.Heartbeat(progress.id, config.id(), term, commit, context));
         }
     }
 
-    /// Sends what the steps since the last time have made necessary, and answers the reads that are confirmed.
+    /// Sends the pending heartbeats and appends, and responds to the reads that a quorum has confirmed.
     void flush() {
         if (readOnlyQueue.beginRound()) {
             heartbeat();
@@ -506,7 +512,7 @@ final class Leader implements RoleState {
         }
     }
 
-    /// The index of the last entry sent, `next - 1` for none.
+    /// Sends an append that starts at `next`. Returns the index of its last entry, or `next - 1` if it is empty.
     private long sendAppend(Progress progress, long next) {
         var entries = log.sliceWithin(next, config.maxMessageBytes());
         long commit = writeTracker.sureCommit(members, log);
@@ -518,7 +524,7 @@ final class Leader implements RoleState {
 
     private void sendSnapshot(Progress progress) {
         if (!progress.active) {
-            // It would be made for nobody. The reply to a heartbeat brings us back here.
+            // Do not create a snapshot for an inactive peer. Its next heartbeat response triggers a retry.
             var probe = new Replication.Probe(log.base());
             probe.awaitingReply = true;
             progress.mode = probe;

@@ -6,30 +6,30 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The entries since the last snapshot and how far they are committed, handed out and applied. Confined to its
-/// machine.
+/// The in-memory raft log: the entries since the last compaction, and the committed, applying and applied indexes.
+/// Confined to its [Raft].
 ///
-/// Indexes, left to right; `base` is the last index that is no longer here, though its term is still known:
+/// `base` is the index of the last compacted entry, whose term is still known. In ascending order:
 ///
-///       base | first ...  applied ... handed ... committed ... last
+///       base | first ... applied ... applying ... committed ... last
 ///
-/// Invariants: indexes rise by one and terms never fall; applied <= handed <= committed <= last; base <=
-/// handed; what is committed is never overwritten. `applied` is below `base` only while a snapshot that came
-/// from the leader is being installed.
+/// Invariants: indexes are consecutive and terms never decrease; `applied <= applying <= committed <= last`; `base <=
+/// applying`; committed entries are never overwritten. `applied` is below `base` only while a snapshot from the leader
+/// is being installed.
 final class Log {
-    /// What an entry takes in a message beyond its data, at most: tags, term, index, type and length.
+    /// An upper bound on an entry's encoding overhead in a message: tags, term, index, type and length.
     static final int ENTRY_OVERHEAD = 32;
 
     private static final int LEAST_CAPACITY = 64;
 
-    /// Entries handed out at once at most, so that who applies them soon looks at something else: a few
-    /// milliseconds' work.
+    /// The maximum number of entries in one apply batch. It limits a batch to a few milliseconds of work, so that
+    /// the applying thread stays responsive.
     private static final int MOST_HANDED_OUT = 4_096;
 
     private long base;
     private long baseTerm;
 
-    /// A window of this array: the entry at `index` is `slots[head + index - base - 1]`.
+    /// The backing array. The entry at `index` is `slots[head + index - base - 1]`.
     private @Nullable Entry[] slots = new @Nullable Entry[LEAST_CAPACITY];
 
     private int head;
@@ -40,10 +40,10 @@ final class Log {
     private long handed;
     private long applied;
 
-    /// No change of the configuration stands beyond this index.
+    /// An upper bound on the index of the last configuration change.
     private long lastConfChange;
 
-    /// The slice that was asked for last; several peers get the same one.
+    /// The most recent slice, cached because several peers usually need the same one.
     private List<Entry> lastSlice = List.of();
 
     Log(SnapshotMeta snapshot, List<Entry> entries, long committed, long applied) {
@@ -52,8 +52,9 @@ final class Log {
         long proven = 0;
         for (var entry : entries) {
             if (entry.type() != EntryType.NORMAL) {
-                // Its leader had applied the change before it. That this is committed may have been torn off by
-                // a crash; but who is two changes behind could win an election beside another leader.
+                // The leader that appended this change had applied the previous one, so that one is committed, even if
+                // a crash lost the commit index. A member that is two configurations behind could otherwise be elected
+                // as a second leader.
                 proven = lastConfChange;
             }
             append(entry);
@@ -83,7 +84,7 @@ final class Log {
         return size == 0 ? baseTerm : at(lastIndex()).term();
     }
 
-    /// Bytes of data of all entries.
+    /// Returns the total data size of all entries.
     long bytes() {
         return bytes;
     }
@@ -112,18 +113,18 @@ final class Log {
         return index == base ? baseTerm : at(index).term();
     }
 
-    /// Whether the entry at `index`, or the one that the snapshot ended with, has this term.
+    /// Returns whether the entry at `index`, which may be the last compacted one, has the given term.
     boolean matches(long index, long term) {
         return index >= base && index <= lastIndex() && termAt(index) == term;
     }
 
-    /// Whether a log that ends like this holds all that this one may have committed (§5.4.1).
+    /// Returns whether a log with the given last term and index is at least as up-to-date as this one (§5.4.1).
     boolean isNoNewerThan(long otherLastTerm, long otherLastIndex) {
         return otherLastTerm > lastTerm() || (otherLastTerm == lastTerm() && otherLastIndex >= lastIndex());
     }
 
-    /// The largest index <= `index` whose term is <= `term`; `base` when there is none, as its predecessors
-    /// are unknown.
+    /// Returns the largest index up to `index` whose term is at most `term`. Returns `base` if there is none,
+    /// because earlier terms are unknown.
     long lastWithTermAtMost(long index, long term) {
         long low = base;
         long high = Math.min(index, lastIndex());
@@ -153,8 +154,8 @@ final class Log {
         }
     }
 
-    /// Slides when at least half of the array is free, else doubles: either way an append costs O(1) in the
-    /// long run.
+    /// Moves the entries to the front if at least half of the array is free, and doubles it otherwise. Appends
+    /// therefore take amortized constant time.
     private void makeRoom() {
         if (head >= slots.length / 2) {
             System.arraycopy(slots, head, slots, 0, size);
@@ -167,7 +168,7 @@ final class Log {
         head = 0;
     }
 
-    /// Takes back the entries from `index` on.
+    /// Removes the entries from `index` on, which must be uncommitted.
     void truncateFrom(long index) {
         if (index <= committed) {
             throw new IllegalStateException(
@@ -182,8 +183,8 @@ final class Log {
         lastSlice = List.of();
     }
 
-    /// How far the log may be forgotten so that at most so many entries and bytes of data are left up to
-    /// `index`; no further than that, and no less far than it is.
+    /// Returns the index to compact to, so that at most `keepEntries` entries and `keepBytes` bytes of data remain
+    /// up to `index`. Never returns more than `index`.
     long dispensableBehind(long index, long keepEntries, long keepBytes) {
         long to = index;
         long bytes = 0;
@@ -197,7 +198,7 @@ final class Log {
         return to;
     }
 
-    /// Forgets the entries up to and including `index`.
+    /// Discards the entries up to and including `index`.
     void compact(long index) {
         if (index > applied) {
             throw new IllegalStateException("compaction at " + index + " before it is applied, applied is " + applied);
@@ -225,7 +226,7 @@ final class Log {
         }
     }
 
-    /// Everything goes; a snapshot takes its place and counts as handed out.
+    /// Discards all entries and restarts the log at the snapshot, whose index becomes the committed and applying index.
     void replaceBy(SnapshotMeta snapshot) {
         slots = new @Nullable Entry[LEAST_CAPACITY];
         head = 0;
@@ -238,7 +239,7 @@ final class Log {
         lastSlice = List.of();
     }
 
-    /// Entries of [from, to], a list that never changes.
+    /// Returns an immutable list of the entries from `from` to `to`, inclusive.
     List<Entry> slice(long from, long to) {
         if (from > to) {
             return List.of();
@@ -256,13 +257,13 @@ final class Log {
         return lastSlice;
     }
 
-    /// Entries from `from` on, as many as fit a message of `limit` bytes, at least one if there is any.
+    /// Returns the entries starting at `from` that fit in `limit` bytes, but at least one if any exists.
     List<Entry> sliceWithin(long from, long limit) {
         return slice(from, lastWithin(from, lastIndex(), limit));
     }
 
-    /// The last index, not beyond `end`, such that the entries from `from` on fit `limit` bytes; at least
-    /// `from`, if that is not beyond it.
+    /// Returns the last index up to `end` such that the entries starting at `from` fit in `limit` bytes. The first
+    /// entry always fits.
     private long lastWithin(long from, long end, long limit) {
         long left = limit;
         long to = from - 1;
@@ -276,7 +277,7 @@ final class Log {
         return to;
     }
 
-    /// Bytes of data in [from, to].
+    /// Returns the total data size of the entries from `from` to `to`, inclusive.
     long bytesIn(long from, long to) {
         long sum = 0;
         for (long index = from; index <= to; index++) {
@@ -285,7 +286,7 @@ final class Log {
         return sum;
     }
 
-    /// Commits up to `index`; what is committed already stays so.
+    /// Advances the commit index to `index`. The commit index never decreases.
     void commitTo(long index) {
         if (index > lastIndex()) {
             throw new IllegalStateException("tocommit(" + index + ") is out of range [lastIndex(" + lastIndex()
@@ -294,8 +295,8 @@ final class Log {
         committed = Math.max(committed, index);
     }
 
-    /// Hands out the entries that are to be applied: committed, at most up to `limit`, not handed out before,
-    /// and as many as fit `bytes`, at least one if there is any.
+    /// Returns the next committed entries to apply, up to index `limit`, and advances the applying index past them.
+    /// The batch is limited to `bytes`, but holds at least one entry if any is available.
     List<Entry> handOut(long limit, long bytes) {
         long end = Math.min(Math.min(committed, limit), handed + MOST_HANDED_OUT);
         if (end <= handed) {
@@ -313,12 +314,12 @@ final class Log {
         applied = Math.max(applied, index);
     }
 
-    /// Whether a change of the configuration is committed that this member has not applied.
+    /// Returns whether a configuration change is committed but not yet applied.
     boolean configurationLags() {
         return changesConfiguration(applied + 1, committed);
     }
 
-    /// Whether one of the entries of [from, to], as far as they are still here, changes the configuration.
+    /// Returns whether an uncompacted entry from `from` to `to`, inclusive, is a configuration change.
     boolean changesConfiguration(long from, long to) {
         for (long index = Math.max(from, base + 1); index <= Math.min(to, lastConfChange); index++) {
             if (at(index).type() != EntryType.NORMAL) {

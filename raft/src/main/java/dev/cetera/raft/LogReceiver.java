@@ -3,15 +3,15 @@ package dev.cetera.raft;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Writes what the leader of the current term sends to the log, and reports how much of it the log holds (§5.3, §7).
-/// Confined to its [Raft].
+/// The follower side of replication: handles the current leader's appends, heartbeats and snapshots, and responds to
+/// them (§5.3, §7). Confined to its [Raft].
 final class LogReceiver {
     private final long id;
     private final Log log;
     private final WriteTracker writeTracker;
     private final Outbox outbox;
 
-    /// Came from the leader and is in no write yet.
+    /// A snapshot from the leader that has not been included in a write yet.
     private @Nullable Snapshot installing;
 
     LogReceiver(long id, Log log, WriteTracker writeTracker, Outbox outbox) {
@@ -39,7 +39,7 @@ final class LogReceiver {
         outbox.acknowledge(new Message.AppendAccepted(received.from(), id, received.term(), index));
     }
 
-    /// Appends what is new; the first entry that differs takes all that follow it with it (§5.3).
+    /// Appends the entries that the log lacks. A conflicting entry and all that follow it are removed first (§5.3).
     private void adopt(List<Entry> entries) {
         for (var entry : entries) {
             long index = entry.index();
@@ -59,7 +59,7 @@ final class LogReceiver {
         outbox.atOnce(new Message.HeartbeatReply(heartbeat.from(), id, heartbeat.term(), heartbeat.context()));
     }
 
-    /// True when the snapshot takes the place of the log; false when the log has all of it.
+    /// Handles a snapshot. Returns true if it replaces the log, and false if the log already covers it.
     boolean install(Message.InstallSnapshot install) {
         var meta = install.snapshot().meta();
         if (meta.index() <= log.committed()) {
@@ -82,7 +82,7 @@ final class LogReceiver {
         return installing != null;
     }
 
-    /// What is to be written before the entries that follow it, once.
+    /// Returns and clears the pending snapshot, which must be written before the entries that follow it.
     @Nullable
     Snapshot takeSnapshot() {
         var taken = installing;

@@ -5,13 +5,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
 
-/// Who votes and who only listens. Immutable. In a joint configuration (§6) both sets of voters must agree.
+/// The voters and learners of a configuration. In a joint configuration (§6), decisions need a quorum of both voter
+/// sets. Immutable.
 final class Membership {
     private final ConfState conf;
     private final long[] voters;
     private final long[] outgoing;
 
-    /// Everybody who is sent the log.
+    /// All members that the log is replicated to.
     private final long[] all;
 
     Membership(ConfState conf) {
@@ -39,7 +40,7 @@ final class Membership {
         return conf;
     }
 
-    /// In ascending order of unsigned ids, each once.
+    /// Returns the distinct IDs of all members, in ascending unsigned order.
     long[] all() {
         return all;
     }
@@ -60,12 +61,13 @@ final class Membership {
         return outgoing.length > 0;
     }
 
-    /// Whether two voters, who need each other, are the configuration or one half of it.
+    /// Returns whether the configuration, or either half of a joint one, has exactly two voters. Its quorum then
+    /// needs both.
     boolean isPair() {
         return voters.length == 2 || outgoing.length == 2;
     }
 
-    /// Whether this member alone decides everything.
+    /// Returns whether `id` is the only voter.
     boolean isAlone(long id) {
         return outgoing.length == 0 && voters.length == 1 && voters[0] == id;
     }
@@ -79,7 +81,7 @@ final class Membership {
         return false;
     }
 
-    /// The highest value that a quorum has reached; 0 when nobody votes.
+    /// Returns the highest value that a quorum has reached, or 0 if there are no voters.
     long reached(LongUnaryOperator valueOf) {
         if (!hasVoters()) {
             return 0;
@@ -96,8 +98,8 @@ final class Membership {
         return one == Quorum.VoteResult.WON ? other : one;
     }
 
-    /// The configuration after `change`; this one when it is joint, because only one that is not may change
-    /// this way. A voter that is added again as a learner stays a voter.
+    /// Returns the configuration after `change`. A joint configuration is returned unchanged, because it does not
+    /// allow simple changes. Adding an existing voter as a learner does not demote it.
     Membership with(ConfChange change) {
         long id = change.nodeId();
         if (id == 0 || isJoint()) {
@@ -112,7 +114,8 @@ final class Membership {
         };
     }
 
-    /// The configuration after `change`; this one when the change can't be made in it, on all members alike.
+    /// Returns the configuration after `change`, or this one if the change is invalid in it. All members reach the
+    /// same result.
     Membership with(ConfChangeV2 change) {
         if (change.leavesJoint()) {
             return isJoint() ? left() : this;
@@ -134,7 +137,7 @@ final class Membership {
             learnersNext.remove(id);
             switch (single.type()) {
                 case ADD_NODE -> voters.add(id);
-                // It can't listen only while it still votes in the other half.
+                // A demoted voter cannot become a learner while it is still in the outgoing voter set.
                 case ADD_LEARNER -> (stays ? learnersNext : learners).add(id);
                 case REMOVE_NODE, UPDATE_NODE -> {}
             }

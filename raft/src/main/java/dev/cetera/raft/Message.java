@@ -2,8 +2,8 @@ package dev.cetera.raft;
 
 import java.util.List;
 
-/// What members say to each other. One record per meaning; together they cover the message types of raftpb one
-/// to one, where a type with a flag (a reply that accepts or rejects) is a record for each value of the flag.
+/// A raft message between members. Each record corresponds to a raftpb message type; a type whose meaning depends on
+/// the reject flag may have one record for each value.
 ///
 /// | record | raftpb type | fields beyond `to`, `from`, `term` |
 /// |---|---|---|
@@ -21,28 +21,29 @@ import java.util.List;
 /// | [ReadIndex] | 15 MsgReadIndex | entries[0].data |
 /// | [ReadIndexReply] | 16 MsgReadIndexResp | index, entries[0].data |
 public sealed interface Message {
-    /// No context: an absent or empty field on the wire.
+    /// The empty context, which is an absent or empty field on the wire.
     byte[] NO_CONTEXT = new byte[0];
 
-    /// The member it is for.
+    /// Returns the recipient's ID.
     long to();
 
-    /// The member that it comes from.
+    /// Returns the sender's ID.
     long from();
 
-    /// The sender's term; 0 for the two that carry none ([Propose], [ReadIndex]).
+    /// Returns the sender's term, or 0 for [Propose] and [ReadIndex], which carry none.
     long term();
 
-    /// Whether members of newer releases pass it on in the name of its sender, so that it may come by way of
-    /// another member, even back to its sender when that has become the leader.
+    /// Returns whether newer etcd releases forward this message with its original sender ID. Such a message may
+    /// arrive through another member, and may even return to its sender if that has become the leader.
     default boolean isPassedOn() {
         return this instanceof Propose || this instanceof ReadIndex || this instanceof TransferLeader;
     }
 
-    /// Something to be appended by the leader, before it has a place in the log.
+    /// A proposed entry, before the leader assigns its term and index.
     record Payload(EntryType type, byte[] data) {}
 
-    /// A follower passes on proposals. There is no reply: the proposer sees its entry come by, or not.
+    /// Proposals that a follower forwards to the leader. There is no response: the proposer learns of success only
+    /// when its entry is committed.
     record Propose(long to, long from, List<Payload> payloads) implements Message {
         public Propose {
             payloads = List.copyOf(payloads);
@@ -54,35 +55,33 @@ public sealed interface Message {
         }
     }
 
-    /// Entries that follow the one at `prevIndex`, which has term `prevTerm`; possibly none (§5.3).
+    /// Replicates the entries, possibly none, that follow the entry with `prevIndex` and `prevTerm` (§5.3).
     record Append(long to, long from, long term, long prevTerm, long prevIndex, List<Entry> entries, long commit)
             implements Message {
-        /// The index of its last entry, `prevIndex` when it has none.
+        /// Returns the index of the last entry, or `prevIndex` if there are no entries.
         public long lastIndex() {
             return prevIndex + entries.size();
         }
     }
 
-    /// The sender's durable log equals the leader's up to `index`. With index 0 and a newer term it tells a
-    /// leader of the past that it is one.
+    /// Confirms that the sender's durable log matches the leader's up to `index`. With index 0 and a newer term, it
+    /// makes a stale leader step down.
     record AppendAccepted(long to, long from, long term, long index) implements Message {}
 
-    /// The sender has no entry at `index` with the term that the leader named. The logs can't agree after
-    /// `hint`; `hintTerm` is the term that the sender has there, 0 when it can't tell (members up to 3.4 never
-    /// do).
+    /// Reports that the sender has no entry at `index` with the expected term. The logs cannot match after `hint`.
+    /// `hintTerm` is the sender's term at `hint`, or 0 if unknown; etcd 3.4 and earlier never set it.
     record AppendRejected(long to, long from, long term, long index, long hint, long hintTerm) implements Message {}
 
-    /// Why votes are asked for.
+    /// The type of a campaign.
     enum Campaign {
-        /// Would I win at `term`? Nobody changes its state for it.
+        /// Asks whether the sender could win an election at `term`. Receivers change neither their term nor their vote.
         PRE_VOTE,
         ELECTION,
-        /// An election that the leader itself asked for, so its lease is no reason to ignore it.
+        /// An election that the leader requested for a leadership transfer. It overrides the leader lease.
         TRANSFER
     }
 
-    /// Asks for a vote in `term` on the strength of a log that ends at `lastIndex` with `lastTerm` (§5.2,
-    /// §5.4.1).
+    /// Requests a vote in `term` for a candidate whose log ends at `lastIndex` and `lastTerm` (§5.2, §5.4.1).
     record VoteRequest(long to, long from, long term, Campaign campaign, long lastTerm, long lastIndex)
             implements Message {}
 
@@ -92,25 +91,26 @@ public sealed interface Message {
         VOTE
     }
 
-    /// `term` is the request's when granted, else the sender's own.
+    /// The response to a [VoteRequest]. `term` is the request's term if the vote is granted, and the sender's
+    /// otherwise.
     record VoteReply(long to, long from, long term, VoteKind ballot, boolean granted) implements Message {}
 
-    /// Replaces the receiver's log and state. As it leaves [Ready#send] the data is empty and the metadata
-    /// says which index is enough; whoever transports it fills in a snapshot at that index or later.
+    /// Replaces the receiver's log and state. In [Ready#send] the data is empty, and the metadata gives the lowest
+    /// acceptable index. The transport substitutes a snapshot at that index or later.
     record InstallSnapshot(long to, long from, long term, Snapshot snapshot) implements Message {}
 
-    /// The leader lives; `commit` never exceeds what it knows the receiver to have. `context` is to be echoed.
+    /// The leader's heartbeat. `commit` never exceeds the receiver's match index. The receiver echoes `context`.
     record Heartbeat(long to, long from, long term, long commit, byte[] context) implements Message {}
 
     record HeartbeatReply(long to, long from, long term, byte[] context) implements Message {}
 
-    /// Leadership is to go to `from`, the member that wants it or was chosen.
+    /// Asks the leader to transfer leadership to `from`.
     record TransferLeader(long to, long from, long term) implements Message {}
 
-    /// The leader tells the receiver to start an election at once.
+    /// Instructs the transferee to start an election immediately.
     record TimeoutNow(long to, long from, long term) implements Message {}
 
-    /// A follower asks for an index that is safe to read at (§6.4 of the thesis).
+    /// A follower's request for a read index (§6.4 of the thesis).
     record ReadIndex(long to, long from, byte[] context) implements Message {
         @Override
         public long term() {
@@ -118,7 +118,7 @@ public sealed interface Message {
         }
     }
 
-    /// Reads after `index` is applied see all that was acknowledged before the question. `context` is the
-    /// question's.
+    /// The response to a [ReadIndex], with the request's `context`. Once `index` is applied, a read sees every
+    /// write that was acknowledged before the request.
     record ReadIndexReply(long to, long from, long term, long index, byte[] context) implements Message {}
 }

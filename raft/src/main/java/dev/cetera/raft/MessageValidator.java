@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A sender outside the configuration is not an error: a lagging member may not know its leader yet.
 final class MessageValidator {
-    /// A term may leap up to here at once, like that of a cluster which others had driven up. From there it
-    /// takes steps only, so that it never overflows.
+    /// The highest term that a message may jump to directly. Above it, one message may raise the term only by a
+    /// bounded increment, which prevents overflow.
     private static final long FARTHEST_LEAP = 1L << 62;
 
     private static final long LONGEST_STEP = 1L << 32;
 
-    /// So that a log that goes on after a snapshot never overflows.
+    /// The highest snapshot index accepted, so that the indexes after a snapshot cannot overflow.
     private static final long FARTHEST_SNAPSHOT = 1L << 62;
 
-    /// A question waits in memory until it is confirmed; those of etcd take 8 bytes.
+    /// Limits the context of a ReadIndex request, which is held in memory until it is confirmed. etcd uses 8 bytes.
     private static final int MOST_CONTEXT_BYTES = 1 << 10;
 
     private MessageValidator() {}
 
-    /// Why `message` is to be refused by the member `self`, null when it is not.
+    /// Validates a message received by the member `self`. Returns the error, or null if the message is valid.
     static @Nullable StepError of(Message message, long self, long term, RoleState state, Log log) {
         var reason = reason(message, self, term, state, log);
         if (reason == null) {
@@ -61,14 +61,14 @@ final class MessageValidator {
         return contradiction(message, term, state, log);
     }
 
-    /// These keep the name of who asked first, however often they are passed on.
+    /// Returns whether the message keeps its original sender ID when forwarded, and may therefore return to its sender.
     private static boolean mayComeBack(Message message) {
         return message instanceof Message.Propose
                 || message instanceof Message.ReadIndex
                 || message instanceof Message.TransferLeader;
     }
 
-    // ---- against itself ----
+    // Internal consistency
 
     private static boolean isImpossible(Message message, long self) {
         return switch (message) {
@@ -76,7 +76,7 @@ final class MessageValidator {
             case Message.Heartbeat heartbeat -> heartbeat.term() < 1 || heartbeat.commit() < 0;
             case Message.InstallSnapshot install ->
                 install.term() < 1 || isImpossible(install.snapshot().meta(), install.term(), self);
-            // A candidate's term is newer than all that it has.
+            // A candidate's term is higher than that of every entry in its log.
             case Message.VoteRequest request ->
                 request.lastIndex() < 0 || request.lastTerm() < 0 || request.lastTerm() >= request.term();
             case Message.TimeoutNow now -> now.term() < 1;
@@ -95,7 +95,7 @@ final class MessageValidator {
         long index = append.prevIndex();
         long term = append.prevTerm();
         for (var entry : append.entries()) {
-            // An overflow shows as an index below the one before.
+            // An index that overflows is negative and matches no entry.
             if (entry.index() != ++index || entry.term() < term) {
                 return true;
             }
@@ -114,7 +114,7 @@ final class MessageValidator {
         return !inRange || conf.voters().isEmpty() || !has;
     }
 
-    // ---- against what is known here ----
+    // Consistency with the local state
 
     private static boolean isOfSecondLeader(Message message, long term, RoleState state) {
         boolean ofLeader = message instanceof Message.Append
@@ -136,7 +136,7 @@ final class MessageValidator {
             case Message.Heartbeat heartbeat when heartbeat.commit() > log.lastIndex() -> Reason.COMMIT_OUT_OF_RANGE;
             case Message.InstallSnapshot install
             when conflicts(install.snapshot().meta(), log) -> Reason.CONFLICTS_WITH_COMMITTED;
-            // In a newer term this member never asked for votes: it would remember.
+            // This member cannot have requested votes in a future term, because it persists the term first.
             case Message.VoteReply reply
             when reply.ballot() == VoteKind.VOTE && reply.granted() && reply.term() > term -> Reason.IMPOSSIBLE;
             case Message.AppendAccepted reply
@@ -149,7 +149,8 @@ final class MessageValidator {
         };
     }
 
-    /// Every leader of this term or a later one has what is committed here (§5.4).
+    /// Returns whether the append conflicts with a committed entry. Every leader of the current or a later term has
+    /// all committed entries (§5.4).
     private static boolean conflicts(Message.Append append, Log log) {
         if (append.prevIndex() >= log.committed()) {
             return append.prevIndex() == log.committed() && !log.matches(append.prevIndex(), append.prevTerm());
@@ -175,7 +176,7 @@ final class MessageValidator {
         return meta.index() >= log.base() && !log.matches(meta.index(), meta.term());
     }
 
-    /// Without its contents, which may be secret or long.
+    /// Describes a message without its payload, which may be confidential or large.
     private static String description(Message message) {
         String what = switch (message) {
             case Message.Append m ->

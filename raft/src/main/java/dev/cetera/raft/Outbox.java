@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Messages and answers between two [Ready] values. Confined to its machine.
+/// Collects outgoing messages and read states for the next [Ready]. Confined to its [Raft].
 ///
-/// What speaks of this member's own vote or log ("I have it") goes by [#whenDurable]. A request for votes does
-/// so too: otherwise a candidate that crashes could ask twice for the same term, win twice, and put two
-/// entries in one place.
+/// Votes and append acknowledgments go through [#whenDurable], because they vouch for persisted state. So do vote
+/// requests: otherwise a candidate that crashes could campaign twice in one term, win twice, and append two different
+/// entries with the same term and index.
 final class Outbox {
-    /// Of one message that forwards proposals, but for a single one that is larger: as much as a leader puts into
-    /// one that appends them.
+    /// The size limit of a message with forwarded proposals, equal to that of an append. A larger proposal is sent
+    /// alone.
     private static final long MOST_FORWARDED_BYTES = 1 << 20;
 
     private final long self;
@@ -19,13 +19,13 @@ final class Outbox {
     private List<Message> whenDurable = new ArrayList<>();
     private List<ReadState> reads = new ArrayList<>();
 
-    /// To be proposed by `leader`, and in no message yet.
+    /// The proposals for `leader` that are not in a message yet.
     private final List<Message.Payload> forwarded = new ArrayList<>();
 
     private long leader;
     private long forwardedBytes;
 
-    /// @param self the member whose messages these are
+    /// Creates the outbox of the member `self`.
     Outbox(long self) {
         this.self = self;
     }
@@ -34,8 +34,8 @@ final class Outbox {
         atOnce.add(message);
     }
 
-    /// As [#atOnce], together with those before and after it: thousands may have waited for a leader, and what is
-    /// on the way is bounded by the number of messages.
+    /// Queues a proposal for the leader, batched with adjacent ones. Thousands may have accumulated while there was
+    /// no leader, and the transport limits the number of queued messages.
     void forward(long toLeader, Message.Payload proposal) {
         int bytes = proposal.data().length + Log.ENTRY_OVERHEAD;
         if (toLeader != leader || forwardedBytes + bytes > MOST_FORWARDED_BYTES) {
@@ -48,7 +48,7 @@ final class Outbox {
 
     private void endForwarded() {
         if (!forwarded.isEmpty()) {
-            atOnce.add(new Message.Propose(leader, self, forwarded)); // with a copy of the list
+            atOnce.add(new Message.Propose(leader, self, forwarded)); // copies the list
             forwarded.clear();
             forwardedBytes = 0;
         }
@@ -58,7 +58,7 @@ final class Outbox {
         whenDurable.add(message);
     }
 
-    /// As [#whenDurable]; the last acknowledgement speaks for those before it.
+    /// Like [#whenDurable], but replaces the previous acknowledgment if this one supersedes it.
     void acknowledge(Message.AppendAccepted accepted) {
         if (!whenDurable.isEmpty()
                 && whenDurable.getLast() instanceof Message.AppendAccepted last
@@ -82,7 +82,7 @@ final class Outbox {
         return !whenDurable.isEmpty();
     }
 
-    /// Nothing is on its way to the disk, so nothing needs to be waited for.
+    /// Releases the messages that wait for durability. To be called only when no write is pending or outstanding.
     void releaseWaiting() {
         atOnce.addAll(whenDurable);
         whenDurable.clear();

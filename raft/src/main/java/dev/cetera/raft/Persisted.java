@@ -1,9 +1,9 @@
 package dev.cetera.raft;
 
-/// The receipt of one [Ready.Write]; it is handed back as it was received, once that write and all before it
-/// are durable.
+/// The completion token of a [Ready.Write]. The caller passes it to [Raft#persisted] once that write and all earlier
+/// ones are durable.
 ///
-/// @param term     the machine's term at the write
-/// @param index    the last index of the log at the write
-/// @param sequence counts the writes of one machine from 1; reporting one reports all before it
+/// @param term the member's term when the write was issued
+/// @param index the last log index when the write was issued
+/// @param sequence the write's sequence number, starting at 1; reporting it also reports all earlier writes
 public record Persisted(long term, long index, long sequence) {}

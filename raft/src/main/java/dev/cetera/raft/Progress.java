@@ -4,18 +4,18 @@ package dev.cetera.raft;
 final class Progress {
     final long id;
 
-    /// Highest index at which the peer's durable log is known to equal the leader's. Never falls.
+    /// The highest index at which the peer's durable log is known to match the leader's. Never decreases.
     long match;
 
     Replication mode;
 
-    /// Heard of since the last check of the quorum.
+    /// Whether the peer has responded since the last quorum check.
     boolean active;
 
-    /// Highest commit index sent along with an append.
+    /// The highest commit index sent in an append.
     long toldCommit;
 
-    /// Highest round of reads that the peer has echoed.
+    /// The highest ReadIndex round that the peer has acknowledged.
     long echoedRound;
 
     Progress(long id, long next) {

@@ -2,25 +2,25 @@ package dev.cetera.raft;
 
 /// The immediate result of a proposal. No result guarantees that the proposal will be committed.
 public sealed interface ProposalResult {
-    /// It stands in this leader's log. If another entry is ever committed at `index`, this one is lost.
+    /// The proposal was appended to this leader's log. It is lost if a different entry is committed at `index`.
     record Accepted(long term, long index) implements ProposalResult {}
 
-    /// It is on its way to the leader; nothing more will be heard but the entry itself.
+    /// The proposal is being forwarded to the leader, which does not acknowledge it.
     record Forwarded(long leader) implements ProposalResult {}
 
-    /// It went nowhere.
+    /// The proposal was dropped.
     record Refused(Reason reason) implements ProposalResult {}
 
     enum Reason {
-        /// No leader is known, or an election is going on.
+        /// No leader is known, or an election is in progress.
         NO_LEADER,
         /// The limit [RaftConfig#maxUncommittedBytes] is reached.
         TOO_MUCH_UNCOMMITTED,
-        /// Leadership is about to move to another member.
+        /// A leadership transfer is in progress.
         TRANSFERRING,
         /// An earlier configuration change is not applied yet.
         CONFIGURATION_PENDING,
-        /// The change would leave nobody who votes.
+        /// The change would remove the last voter.
         LAST_VOTER
     }
 }

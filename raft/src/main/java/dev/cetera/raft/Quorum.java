@@ -3,7 +3,7 @@ package dev.cetera.raft;
 import java.util.Arrays;
 import java.util.function.LongUnaryOperator;
 
-/// The counting rules for one set of voters: more than half of them decide.
+/// Majority quorum calculations for one set of voters.
 final class Quorum {
     private Quorum() {}
 
@@ -25,7 +25,8 @@ final class Quorum {
         Vote of(long voter);
     }
 
-    /// The highest value that a quorum has reached; no voters stand in nobody's way.
+    /// Returns the highest value that a majority has reached. An empty set yields `Long.MAX_VALUE`, so that it does
+    /// not constrain the other half of a joint configuration.
     static long reached(long[] voters, LongUnaryOperator valueOf) {
         if (voters.length == 0) {
             return Long.MAX_VALUE;

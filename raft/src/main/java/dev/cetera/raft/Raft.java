@@ -8,58 +8,58 @@ import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// The machine of one member. Confined to one thread. Pure: no I/O, no clock, no logger.
+/// The Raft state machine of one member. It has no I/O, clock or logger. Confined to one thread.
 ///
-/// Inputs are [#tick], [#step], [#propose], [#readIndex], [#persisted], [#applied] and the like. They take
-/// effect at once and leave their consequences to be collected by [#ready].
+/// Inputs such as [#tick], [#step], [#propose], [#readIndex], [#persisted] and [#applied] update the state immediately.
+/// The caller collects the resulting work with [#ready].
 public final class Raft {
     private final RaftConfig config;
     private final SplittableRandom random;
 
-    // ---- what a member remembers ----
+    // Persistent state
 
     private final Log log;
     private long term;
 
-    /// The candidate that has this member's vote in `term`, 0 for none. Never changes within a term once it is
-    /// set.
+    /// The candidate that this member voted for in `term`, or 0 if none. Once set, it does not change within the term.
     private long vote;
 
     private Membership members;
 
-    // ---- what it does at the moment ----
+    // Volatile state
 
     private RoleState state = new Follower(0);
 
-    /// Since the last sign of a leader, or of a candidate that got the vote; at most the timeout. It starts
-    /// over only with an election that takes place: a member that may not campaign must not claim that it
-    /// heard of a leader.
+    /// Ticks since the last message from the leader or the last granted vote. Capped at `electionTimeout`. A
+    /// timeout resets it only if an election actually starts, so that a member that cannot campaign does not renew
+    /// the leader lease.
     private int ticksOfSilence;
 
     private int electionTimeout;
 
-    // ---- what it asks of the world ----
+    // Pending output
 
     private final WriteTracker writeTracker;
     private final Outbox outbox;
     private final LogReceiver logReceiver;
 
-    /// Indexes of the configuration changes that were handed out and not yet confirmed by [#confChanged].
+    /// The indexes of the configuration changes that were delivered for applying but not yet reported to
+    /// [#confChanged].
     private final ArrayDeque<Long> changing = new ArrayDeque<>();
 
-    /// The term whose leader this member succeeds as soon as its configuration is applied, 0 for none.
+    /// The term of a `TimeoutNow` that is deferred until the committed configuration changes are applied, or 0 if none.
     private long takesOverInTerm;
 
     /// Starts as a follower.
     ///
-    /// @throws IllegalStateException when what was recovered contradicts itself
+    /// @throws IllegalStateException if the recovered state is inconsistent
     public Raft(RaftConfig config, RecoveredState recovered) {
         this.config = config;
-        // Members with the same seed would campaign at the same moment, time after time.
+        // Mix in the ID: members with the same seed would otherwise split the vote repeatedly.
         random = new SplittableRandom(config.seed() ^ Long.reverse(config.id()));
         var remembered = recovered.hardState();
         log = new Log(recovered.snapshot(), recovered.entries(), remembered.commit(), recovered.applied());
-        // A crash may have kept entries of a new term and lost the hard state; then no vote was given in that term.
+        // A crash may have kept entries of a new term but lost the hard state. No vote was sent in that term then.
         term = Math.max(remembered.term(), log.lastTerm());
         vote = term == remembered.term() ? remembered.vote() : 0;
         members = new Membership(recovered.snapshot().conf());
@@ -70,9 +70,9 @@ public final class Raft {
         drawTimeout();
     }
 
-    // ---- time ----
+    // Ticks
 
-    /// One unit of time has passed.
+    /// Advances the logical clock by one tick.
     public void tick() {
         switch (state) {
             case Leader leader -> {
@@ -94,11 +94,11 @@ public final class Raft {
         electionTimeout = config.electionTicks() + random.nextInt(config.electionTicks());
     }
 
-    // ---- messages ----
+    // Messages
 
-    /// A message from a peer has arrived.
+    /// Processes a message from a peer.
     ///
-    /// @return why it was refused, null when it was not
+    /// @return the error if the message was rejected, otherwise null
     public @Nullable StepError step(Message message) {
         var stepError = MessageValidator.of(message, config.id(), term, state, log);
         if (stepError == null && !isReplyOfStranger(message)) {
@@ -107,8 +107,7 @@ public final class Raft {
         return stepError;
     }
 
-    /// This member asks only those whom it knows; answers of others, as of members that were removed, are
-    /// late.
+    /// Requests go only to members, so a reply from a non-member was sent before its removal and is ignored.
     private boolean isReplyOfStranger(Message message) {
         return switch (message) {
             case Message.AppendAccepted _, Message.AppendRejected _, Message.HeartbeatReply _, Message.VoteReply _ ->
@@ -130,7 +129,7 @@ public final class Raft {
             case Message.Append append -> {
                 followLeader(append.from());
                 if (!append.entries().isEmpty()) {
-                    // It goes on leading.
+                    // The leader is still appending entries, so cancel the deferred transfer.
                     takesOverInTerm = 0;
                 }
                 logReceiver.append(append);
@@ -157,8 +156,8 @@ public final class Raft {
         }
     }
 
-    /// A leader or candidate of an older term is told that time went on, where it would not learn it
-    /// otherwise: with leases and pre-votes this member doesn't force its newer term on others by a campaign.
+    /// Replies to a stale leader or pre-candidate with the current term, so that it steps down. With PreVote or
+    /// CheckQuorum no campaign would carry the newer term to it.
     private void answerThePast(Message message) {
         boolean fromLeader = message instanceof Message.Append || message instanceof Message.Heartbeat;
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
@@ -168,7 +167,7 @@ public final class Raft {
         }
     }
 
-    /// Handles the newer term of a message. False when the message is to be ignored.
+    /// Handles a message with a newer term. Returns false if the message must be ignored.
     private boolean enterTermOf(Message message) {
         switch (message) {
             case Message.VoteRequest request
@@ -184,7 +183,7 @@ public final class Raft {
         return true;
     }
 
-    /// The lease: while a leader is heard of, candidates are not.
+    /// Returns whether the leader lease holds. While it does, vote requests with a newer term are ignored.
     private boolean hearsFromLeader() {
         return config.checkQuorum()
                 && switch (state) {
@@ -203,7 +202,7 @@ public final class Raft {
         drawTimeout();
     }
 
-    /// The sender leads the current term.
+    /// Records `sender` as the leader of the current term and resets the election timer.
     private void followLeader(long sender) {
         switch (state) {
             case Follower(long leader) when leader == sender -> ticksOfSilence = 0;
@@ -214,25 +213,26 @@ public final class Raft {
         }
     }
 
-    // ---- following ----
+    // Snapshots
 
     private void install(Message.InstallSnapshot install) {
-        // Changes that wait are older than the snapshot and would be mistaken for newer ones. The leader tries
-        // again.
+        // Ignore the snapshot while older configuration changes are pending, because they would be applied on top of
+        // its configuration. The leader retries.
         if (changing.isEmpty() && logReceiver.install(install)) {
             members = new Membership(install.snapshot().meta().conf());
         }
     }
 
-    // ---- elections ----
+    // Elections
 
-    /// Starts an election as if the timeout had passed, if this member may.
+    /// Starts an election as if the election timeout had elapsed, provided that this member is eligible.
     public void campaign() {
         campaign(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
     }
 
-    /// The leader hands over. Where it does so because a change has removed it, this member may still have to
-    /// apply that change; the leader may be out of reach when that is done.
+    /// Handles `TimeoutNow`. If the leader is transferring because it was removed, this member may not have applied
+    /// that change yet. The campaign is then deferred and not dropped, because the leader may be unreachable by the
+    /// time the change is applied.
     private void takeOver() {
         boolean follows = state instanceof Follower;
         if (follows && log.configurationLags()) {
@@ -248,8 +248,8 @@ public final class Raft {
         }
     }
 
-    /// A snapshot that is still being installed, or a configuration that is committed and not applied, may
-    /// change who has to be asked.
+    /// Starts a pre-vote or an election. Does nothing while a snapshot or a committed configuration change is
+    /// unapplied, because either may change the set of voters.
     private void stand(Campaign campaign) {
         boolean lags = log.applied() < log.base() || log.configurationLags();
         if (state instanceof Leader || lags || term == Long.MAX_VALUE) {
@@ -312,10 +312,10 @@ public final class Raft {
         }
     }
 
-    /// Where one of two comes or goes, it may be the only one with the end of the log and not know that it
-    /// votes, or not vote any more, while the other one can't be elected without its vote. So who is asked,
-    /// has more and is no voter stands for election himself, to bring the other one up to date; as a leader
-    /// that is no voter he then hands over.
+    /// Campaigns as a non-voter after denying a vote to a voter with a shorter log. When one of two voters is being
+    /// added or removed, it may be the only member with the latest entries while not being a voter in its own
+    /// configuration, and the other cannot win without its vote. It therefore gets elected, brings the other member
+    /// up to date, and transfers leadership if it is still not a voter.
     private void standForLackOfVoters(long candidate) {
         if (!members.isVoter(config.id()) && members.isVoter(candidate) && leader() == 0) {
             stand(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
@@ -326,7 +326,7 @@ public final class Raft {
         if (!(state instanceof Candidate candidate) || candidate.ballot() != reply.ballot()) {
             return;
         }
-        // Members of etcd 3.2 promise a vote under their own term.
+        // etcd 3.2 grants a pre-vote with its own term instead of the requested one, so both terms are accepted.
         boolean ofAnotherTerm = reply.ballot() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
         if (ofAnotherTerm || !members.isVoter(reply.from())) {
             return;
@@ -335,7 +335,8 @@ public final class Raft {
         judge(candidate);
     }
 
-    /// Asks the leader, which may be this member, to hand over to `target`. No answer; watch [#status].
+    /// Asks the leader, which may be this member, to transfer leadership to `target`. The result shows only in
+    /// [#status].
     public void transferLeader(long target) {
         switch (state) {
             case Leader leader -> leader.transferTo(target);
@@ -345,28 +346,28 @@ public final class Raft {
         }
     }
 
-    /// Hands leadership, if this member has it, to another voter as soon as a quorum without this member has shown
-    /// that it can go on. No answer; watch [#status].
+    /// If this member is the leader, transfers leadership to another voter once a quorum without this member has
+    /// shown that it accepts writes. The result shows only in [#status].
     public void stepAside() {
         if (state instanceof Leader leader) {
             leader.stepAside();
         }
     }
 
-    /// Whether this member leads and `member` is known to have at least 90% of its log, counted by index.
+    /// Returns whether this member is the leader and the match index of `member` is at least 90% of its own.
     public boolean isCaughtUp(long member) {
         return state instanceof Leader leader && leader.isCaughtUp(member);
     }
 
-    // ---- proposals and reads ----
+    // Proposals and reads
 
     /// Proposes a request to the state machine.
     public ProposalResult propose(byte[] data) {
         return propose(EntryType.NORMAL, data);
     }
 
-    /// Proposes a change of the configuration; `encoded` is what stands in the log for it. A change that would
-    /// leave no voter is refused.
+    /// Proposes a configuration change, with `encoded` as the entry's data. A change that would remove the last
+    /// voter is rejected.
     public ProposalResult proposeConfChange(ConfChange change, byte[] encoded) {
         if (members.hasVoters() && !members.with(change).hasVoters()) {
             return new ProposalResult.Refused(ProposalResult.Reason.LAST_VOTER);
@@ -374,8 +375,7 @@ public final class Raft {
         return propose(EntryType.CONF_CHANGE, encoded);
     }
 
-    /// As [#proposeConfChange(ConfChange, byte[])], for a change in the newer form. Only where all members
-    /// understand it.
+    /// Like [#proposeConfChange(ConfChange, byte[])], for a [ConfChangeV2]. All members must support that format.
     public ProposalResult proposeConfChange(ConfChangeV2 change, byte[] encoded) {
         if (change.leavesJoint() != members.isJoint()) {
             return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
@@ -395,8 +395,8 @@ public final class Raft {
         };
     }
 
-    /// Whether a proposal would be appended or passed on to a leader now, limits apart. False without a
-    /// leader, and while leadership is about to move: then it is better asked again than refused.
+    /// Returns whether a proposal would now be appended or forwarded, ignoring size limits. Returns false if there
+    /// is no leader or a leadership transfer is in progress; callers should then hold their proposals and retry.
     public boolean takesProposals() {
         return switch (state) {
             case Leader leader -> leader.takesProposals();
@@ -405,8 +405,8 @@ public final class Raft {
         };
     }
 
-    /// Nobody waits for an answer, so what is refused is dropped. It is passed on as this member's own: who
-    /// sent it may be the one that leads by now.
+    /// Handles forwarded proposals. Rejected ones are dropped, because the sender expects no response. A follower
+    /// forwards them under its own ID, because the original sender may have become the leader.
     private void proposed(Message.Propose propose) {
         switch (state) {
             case Leader leader -> {
@@ -420,15 +420,15 @@ public final class Raft {
         }
     }
 
-    /// Asks for an index that is safe to read at; the answer arrives in [Ready#reads], or never, when the
-    /// leader changes or there is none. `requestId` should be new and is not 0.
+    /// Requests a read index. The result arrives in [Ready#reads], unless the leader changes or there is none.
+    /// `requestId` must not be 0 and should be unique.
     public void readIndex(long requestId) {
         readIndexAsked(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
     }
 
-    /// Another member's question that comes to a follower was meant for the leader that it was. It ends here,
-    /// since who asked asks again: in the name of a member that is removed by now, it would have this one told
-    /// that it is the one that was removed.
+    /// Handles a ReadIndex request. A follower forwards only its own requests. It drops those of other members,
+    /// which mistook it for the leader and will retry. If it forwarded a request under the ID of a member that has
+    /// since been removed, the transport would report this member as removed.
     private void readIndexAsked(Message.ReadIndex question) {
         switch (state) {
             case Leader leader -> leader.readIndex(question.from(), question.context());
@@ -446,9 +446,9 @@ public final class Raft {
         }
     }
 
-    // ---- reports ----
+    // Feedback from the caller
 
-    /// Hands back the receipt of a write that is durable now, and all before it.
+    /// Reports that a write and all earlier ones are durable.
     public void persisted(Persisted done) {
         writeTracker.persisted(done);
         switch (state) {
@@ -462,7 +462,7 @@ public final class Raft {
         }
     }
 
-    /// Everything up to `index` is applied, configuration changes included.
+    /// Reports that all entries up to `index` are applied, including configuration changes.
     public void applied(long index) {
         if (!changing.isEmpty() && changing.getFirst() <= index) {
             throw new IllegalStateException("applied " + index + ", but the configuration change at "
@@ -477,16 +477,15 @@ public final class Raft {
         }
     }
 
-    /// A committed configuration change is being applied; one that turned out to be invalid is given with
-    /// nodeId 0.
+    /// Applies a committed configuration change. An invalid change must be passed with node ID 0.
     ///
-    /// @return the configuration from now on
+    /// @return the new configuration
     public ConfState confChanged(ConfChange change) {
         return reconfigure(members.with(change));
     }
 
-    /// As [#confChanged(ConfChange)], for a change in the newer form; one that turned out to be invalid is
-    /// given as [ConfChangeV2#NOTHING].
+    /// Like [#confChanged(ConfChange)], for a [ConfChangeV2]. An invalid change must be passed as
+    /// [ConfChangeV2#NOTHING].
     public ConfState confChanged(ConfChangeV2 change) {
         return reconfigure(members.with(change));
     }
@@ -500,55 +499,55 @@ public final class Raft {
         return members.conf();
     }
 
-    /// The configuration that counts now.
+    /// Returns the current configuration.
     public ConfState confState() {
         return members.conf();
     }
 
-    /// Sending to `peer` has failed.
+    /// Reports that a message to `peer` could not be sent.
     public void unreachable(long peer) {
         if (state instanceof Leader leader) {
             leader.unreachable(peer);
         }
     }
 
-    /// The snapshot for `peer` has arrived there, as far as the transport knows.
+    /// Reports that the transport has delivered the snapshot to `peer`.
     public void snapshotSent(long peer) {
         if (state instanceof Leader leader) {
             leader.snapshotSent(peer);
         }
     }
 
-    /// The snapshot for `peer` has not arrived.
+    /// Reports that the transport has failed to deliver the snapshot to `peer`.
     public void snapshotFailed(long peer) {
         if (state instanceof Leader leader) {
             leader.snapshotFailed(peer);
         }
     }
 
-    /// Forgets the log up to and including `index`, which must be applied; already forgotten is fine.
+    /// Compacts the log up to and including `index`, which must be applied. Does nothing if it is already compacted.
     public void compact(long index) {
         log.compact(index);
     }
 
-    /// Forgets what a snapshot at `index`, which must be applied, makes dispensable: all up to there but the
-    /// last `keepEntries` entries of it, and fewer when their data is more than `keepBytes`.
+    /// Compacts the log after a snapshot at `index`, which must be applied. Retains the last `keepEntries` entries
+    /// up to `index`, or fewer if their data exceeds `keepBytes`.
     public void compactBehind(long index, long keepEntries, long keepBytes) {
         log.compact(log.dispensableBehind(index, keepEntries, keepBytes));
     }
 
-    /// Forgets the applied entries that every member is known to have, but for the last `keepEntries` of them.
-    /// Only a leader knows of any.
+    /// Compacts the applied entries that all members have replicated, except for the last `keepEntries`. Does
+    /// nothing unless this member is the leader.
     public void compactReplicated(long keepEntries) {
         if (state instanceof Leader leader) {
             log.compact(Math.min(leader.matchOfAll(), log.applied()) - keepEntries);
         }
     }
 
-    // ---- results ----
+    // Output
 
-    /// Whether [#ready] would hold anything. A leader decides here what to send, so ask after a batch of
-    /// inputs, not after each.
+    /// Returns whether [#ready] would return any work. A leader builds its messages here, so call this after a
+    /// batch of inputs and not after each one.
     public boolean hasReady() {
         flush();
         return !outbox.isEmpty() || hasWrite() || applicable() > log.handed();
@@ -560,7 +559,7 @@ public final class Raft {
         }
     }
 
-    /// Collects what is to be done. Never the same thing twice.
+    /// Returns the pending work. Each item is returned only once.
     public Ready ready() {
         flush();
         if (outbox.hasWaiting() && !hasWrite() && writeTracker.isIdle()) {
@@ -626,7 +625,7 @@ public final class Raft {
         };
     }
 
-    /// The first index that is still in the log; one beyond the last when it is empty.
+    /// Returns the index of the first entry in the log, or the last index plus one if the log is empty.
     public long firstIndex() {
         return log.firstIndex();
     }
@@ -635,19 +634,19 @@ public final class Raft {
         return log.lastIndex();
     }
 
-    /// Bytes of data in the log, from the first to the last index.
+    /// Returns the total data size of the entries in the log.
     public long logBytes() {
         return log.bytes();
     }
 
-    /// Bytes of data that this member has appended as the leader and not committed; 0 where it doesn't lead.
+    /// Returns the total data size of the leader's uncommitted entries, or 0 if this member is not the leader.
     public long uncommittedBytes() {
         return state instanceof Leader leader ? leader.uncommittedBytes() : 0;
     }
 
-    /// The term of the entry at `index`, from `firstIndex - 1` to `lastIndex`.
+    /// Returns the term of the entry at `index`.
     ///
-    /// @throws IllegalStateException outside of them
+    /// @throws IllegalStateException if `index` is not between `firstIndex - 1` and `lastIndex`
     public long termAt(long index) {
         return log.termAt(index);
     }

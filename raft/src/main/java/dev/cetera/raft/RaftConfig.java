@@ -1,21 +1,18 @@
 package dev.cetera.raft;
 
-/// What one member's machine is set to. Every member of a cluster should have the same values, except `id` and
-/// `seed`.
+/// The settings of a [Raft]. All members of a cluster should have the same values, except for `id` and `seed`.
 ///
-/// @param id                   the member, not 0; compared as unsigned
-/// @param electionTicks        base of the election timeout; a draw is uniform in
-///                             [electionTicks, 2 * electionTicks - 1]
-/// @param heartbeatTicks       ticks between heartbeats, at least 1 and less than `electionTicks`
-/// @param preVote              ask whether an election could be won before disturbing anybody with a new term
-/// @param checkQuorum          a leader that doesn't hear from a quorum steps down, and a member that
-///                             hears from a leader ignores candidates
-/// @param maxMessageBytes      limit of the entries in one append, counted with their overhead; one entry
-///     always goes
-/// @param maxInflightMessages  appends with entries that may be unanswered for one follower
-/// @param maxUncommittedBytes  limit of the data that a leader has appended and not committed; beyond it, it
-///     refuses
-/// @param seed                 of the election timeouts
+/// @param id the member ID, which is unsigned and not 0
+/// @param electionTicks the base election timeout; the actual one is uniform in `[electionTicks, 2 * electionTicks -
+///     1]`
+/// @param heartbeatTicks the ticks between heartbeats, at least 1 and less than `electionTicks`
+/// @param preVote whether a member checks that it could win an election before it increments its term
+/// @param checkQuorum whether a leader steps down without an active quorum, and a follower with an active leader
+///     ignores candidates
+/// @param maxMessageBytes the size limit of the entries in one append, including overhead; one entry is always allowed
+/// @param maxInflightMessages the maximum number of unacknowledged non-empty appends per follower
+/// @param maxUncommittedBytes the size of the uncommitted data above which a leader rejects proposals
+/// @param seed the seed for randomizing election timeouts
 public record RaftConfig(
         long id,
         int electionTicks,
@@ -40,8 +37,8 @@ public record RaftConfig(
         }
     }
 
-    /// As etcd 3.3 runs it with its default flags: 10 ticks and 1 tick, no pre-vote, quorum checked, 1 MiB
-    /// messages, 512 in flight, no limit on what is uncommitted.
+    /// Returns etcd 3.3's defaults: 10 election ticks, 1 heartbeat tick, no PreVote, CheckQuorum, 1 MiB messages,
+    /// 512 appends in flight, and no limit on uncommitted data.
     public static RaftConfig defaults(long id, long seed) {
         return new RaftConfig(id, 10, 1, false, true, 1 << 20, 512, Long.MAX_VALUE, seed);
     }

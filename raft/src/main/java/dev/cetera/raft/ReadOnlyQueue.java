@@ -11,7 +11,7 @@ import java.util.function.LongUnaryOperator;
 /// for round n confirms all rounds up to n. Numbering restarts with each leadership, which is safe because every
 /// response carries its term.
 final class ReadOnlyQueue {
-    /// Reads beyond it are dropped, as they are when there is no leader; who asks, asks again.
+    /// The queue limit. Further reads are dropped, as they are without a leader, and the requester retries.
     private static final int MOST_WAITING = 1 << 14;
 
     private record PendingRead(long round, long index, long from, byte[] context) {}
@@ -20,14 +20,14 @@ final class ReadOnlyQueue {
 
     private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
-    /// Asked before an entry of the leader's own term was committed: until then it may not know the newest
-    /// commit index.
+    /// Reads that arrived before the leader committed an entry of its own term. Until then its commit index may be
+    /// stale.
     private final ArrayDeque<DeferredRead> early = new ArrayDeque<>();
 
-    /// The newest round that was broadcast.
+    /// The latest round that was broadcast.
     private long round;
 
-    /// Whether reads wait for the next one.
+    /// Whether any read is waiting for the next round.
     private boolean roundDue;
 
     void ask(long from, byte[] context, long commit) {
@@ -43,14 +43,14 @@ final class ReadOnlyQueue {
         }
     }
 
-    /// The first entry of the term is committed.
+    /// Queues the deferred reads at `commit`. Called when the first entry of the term is committed.
     void ripen(long commit) {
         for (var read = early.poll(); read != null; read = early.poll()) {
             ask(read.from, read.context, commit);
         }
     }
 
-    /// Whether a new round begins now; if so, its context is to be sent to everybody.
+    /// Starts a new round if any read needs one. If this returns true, the caller must broadcast a heartbeat.
     boolean beginRound() {
         boolean begins = roundDue;
         if (begins) {
@@ -64,12 +64,12 @@ final class ReadOnlyQueue {
         return round;
     }
 
-    /// The context of heartbeats at this moment.
+    /// Returns the context for the next heartbeat.
     byte[] context() {
         return waiting.isEmpty() ? Message.NO_CONTEXT : encode(round);
     }
 
-    /// Receives the reads of all rounds up to `confirmedRound`, in order.
+    /// Receives the confirmed reads, in order.
     interface Confirmed {
         void read(long from, byte[] context, long index);
     }
@@ -93,7 +93,7 @@ final class ReadOnlyQueue {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
     }
 
-    /// The number in a context that [#encode] made; 0 for any other.
+    /// Returns the number in a context from [#encode], or 0 if the context has a different length.
     static long decode(byte[] context) {
         return context.length == Long.BYTES ? ByteBuffer.wrap(context).getLong() : 0;
     }

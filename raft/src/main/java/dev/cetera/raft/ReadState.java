@@ -1,4 +1,4 @@
 package dev.cetera.raft;
 
-/// The reads that wait under `requestId` may go on as soon as `index` is applied.
+/// The result of a ReadIndex request: the reads for `requestId` can be served once `index` is applied.
 public record ReadState(long requestId, long index) {}

@@ -3,25 +3,24 @@ package dev.cetera.raft;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the machine asks of the world. Nothing to do is an empty list. Immutable: the lists never change
-/// again, so they may go to other threads.
+/// The work that [Raft] requires of its caller. Any list may be empty. The lists are immutable, so they can be passed
+/// to other threads.
 ///
-/// @param send  may leave at once, before anything of `write` is durable
-/// @param write to be made durable; writes are worked off in the order in which they were handed out
-/// @param apply committed and durable here, in order, each handed out once and never taken back
-/// @param reads answers to [Raft#readIndex]
+/// @param send messages that can be sent immediately, before `write` is durable
+/// @param write the state to persist, if any; writes must be performed in the order in which they were returned
+/// @param apply the entries to apply, in order; they are committed and locally durable, and each is returned once
+/// @param reads the results of [Raft#readIndex]
 public record Ready(List<Message> send, @Nullable Write write, List<Entry> apply, List<ReadState> reads) {
-    /// Votes and acknowledgements wait for the disk: no message in `then` may leave before this write *and all
-    /// earlier ones* are durable. [Raft#persisted] is then told.
+    /// State to persist, with the votes and acknowledgments that depend on it. The messages in `then` must not be
+    /// sent until this write *and all earlier ones* are durable. The caller then calls [Raft#persisted].
     ///
-    /// @param hardState as it is now, changed or not; if a crash tears it from the entries, the entries must
-    ///                  be the part that survives
-    /// @param entries   go on the log at the index of the first one; whatever stood from there on is void
-    /// @param snapshot  replaces all of the log before `entries`, and the state; its index is then reported by
-    ///                  [Raft#applied] like that of an entry
-    /// @param then      messages that wait for it
-    /// @param done      the receipt to hand back
-    /// @param sync      false when no promise breaks should this write vanish: only `commit` moved
+    /// @param hardState the current hard state, changed or not; it must not survive a crash that loses the entries
+    /// @param entries the entries to append; they replace any existing entries from their first index on
+    /// @param snapshot replaces the state machine and the log before `entries`; its index must then be reported to
+    ///     [Raft#applied], like that of an entry
+    /// @param then the messages to send once the write is durable
+    /// @param done the token to pass to [Raft#persisted]
+    /// @param sync whether the write needs an fsync; false if it is safe to lose because only `commit` changed
     public record Write(
             HardState hardState,
             List<Entry> entries,

@@ -9,7 +9,7 @@ import java.util.List;
 /// @param applied entries up to this index (or `snapshot.index`, if higher) are not delivered again; the configuration
 ///     changes among them must be passed to [Raft#confChanged] before any other call
 public record RecoveredState(HardState hardState, SnapshotMeta snapshot, List<Entry> entries, long applied) {
-    /// A member that knows nothing yet, as one that joins an existing cluster.
+    /// The state of a member without data, such as one that joins an existing cluster.
     public static final RecoveredState NOTHING = new RecoveredState(HardState.NONE, SnapshotMeta.NONE, List.of(), 0);
 
     public RecoveredState {

@@ -1,16 +1,16 @@
 package dev.cetera.raft;
 
-/// How the leader feeds one peer; each mode holds only what means something in it. Confined to its machine.
+/// The leader's replication mode for one peer. Each mode holds only its own state. Confined to its [Raft].
 ///
-///               rejected, unreachable
-///      Probe <------------------------- Stream
-///      |  ^  -------------------------> ^
-///      |  |          accepted           | accepted, and the log goes on from there
-///      |  +----- snapshot sent or failed|
-///      +-------> Snapshot --------------+
-///       the log begins too late
+/// | from | to | when |
+/// |---|---|---|
+/// | [Probe] | [Stream] | an append is accepted |
+/// | [Stream] | [Probe] | an append is rejected, or the peer is unreachable |
+/// | [Probe], [Stream] | [Snapshot] | the peer needs compacted entries |
+/// | [Snapshot] | [Probe] | the transport reports that the snapshot was sent or has failed |
+/// | [Snapshot] | [Stream] | the peer acknowledges an index from which the log can continue |
 sealed interface Replication {
-    /// Looking for the point up to which the logs agree: one message, then wait.
+    /// Searches for the last index at which the logs match, with one append in flight at a time.
     final class Probe implements Replication {
         long next;
         boolean awaitingReply;
@@ -20,13 +20,12 @@ sealed interface Replication {
         }
     }
 
-    /// The logs agree up to `match`; entries are sent ahead without waiting for replies.
+    /// Pipelines appends without waiting for responses, like etcd's `StateReplicate`. The logs match up to `match`.
     final class Stream implements Replication {
         long next;
         final Inflights inFlight;
 
-        /// Send something even if there is nothing new: a reply to it will show whether the last append was
-        /// lost.
+        /// Whether to send an append even without new entries. Its response reveals whether earlier appends were lost.
         boolean nudge;
 
         Stream(long next, int maxInFlight) {
@@ -35,6 +34,6 @@ sealed interface Replication {
         }
     }
 
-    /// The peer needs entries that are gone; nothing is sent until it has a snapshot at `index` or later.
+    /// Pauses appends until the peer, which needs compacted entries, has a snapshot at `index` or later.
     record Snapshot(long index) implements Replication {}
 }

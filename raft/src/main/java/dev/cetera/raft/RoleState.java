@@ -5,14 +5,14 @@ import java.util.Map;
 
 /// A member's role in the current term. State that belongs to one role is discarded when the role changes.
 sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Leader {
-    /// Follows `leader`, 0 while it isn't known.
+    /// The follower role. `leader` is 0 while the leader is unknown.
     record Follower(long leader) implements RoleState {}
 
-    /// Asks for votes, or for the promise of votes. Confined to its machine.
+    /// The candidate or pre-candidate role. Confined to its [Raft].
     final class Candidate implements RoleState {
         final Message.Campaign campaign;
 
-        /// The write that makes the candidate's vote for itself durable; only then does it count.
+        /// The sequence number of the write that persists the candidate's own vote. That vote counts only once durable.
         final long ownVoteWrite;
 
         private final Map<Long, Quorum.Vote> answers = new HashMap<>();
@@ -26,7 +26,7 @@ sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Lead
             return campaign == Message.Campaign.PRE_VOTE ? Message.VoteKind.PRE_VOTE : Message.VoteKind.VOTE;
         }
 
-        /// The first answer of a voter counts.
+        /// Records a vote. Only the first response of each voter counts.
         void record(long voter, Quorum.Vote vote) {
             answers.putIfAbsent(voter, vote);
         }

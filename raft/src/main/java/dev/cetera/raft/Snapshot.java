@@ -3,7 +3,7 @@ package dev.cetera.raft;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot of the state machine; `data` is opaque here.
+/// A snapshot of the state machine. `data` is opaque to raft.
 public record Snapshot(SnapshotMeta meta, byte[] data) {
     @Override
     public boolean equals(@Nullable Object other) {

@@ -1,6 +1,6 @@
 package dev.cetera.raft;
 
-/// Where a snapshot stands in the log: everything up to and including `index` is in it.
+/// A snapshot's log position and configuration. The snapshot covers all entries up to and including `index`.
 public record SnapshotMeta(long index, long term, ConfState conf) {
     public static final SnapshotMeta NONE = new SnapshotMeta(0, 0, ConfState.NONE);
 }

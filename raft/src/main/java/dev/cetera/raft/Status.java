@@ -1,6 +1,6 @@
 package dev.cetera.raft;
 
-/// How a member stands at one moment.
+/// A point-in-time view of a member's raft state.
 ///
-/// @param leader the leader of `term` as far as known, 0 for none
+/// @param leader the leader of `term`, or 0 if none is known
 public record Status(long id, long term, long leader, Role role, long commit, long applied, long lastIndex) {}

@@ -7,22 +7,22 @@ package dev.cetera.raft;
 /// @param text a human-readable description
 public record StepError(Reason reason, long from, String text) {
     public enum Reason {
-        /// It is for another member, or from nobody.
+        /// The message is addressed to another member, or has no sender.
         MISDIRECTED,
-        /// It claims to come from this very member: two members run under one identity.
+        /// The sender has this member's ID, which means that two members share it.
         OWN_IDENTITY,
-        /// It contradicts itself: a gap in its entries, a term that falls, a number below zero.
+        /// The message is inconsistent: for example, it has a gap in its entries, a decreasing term or a
+        /// negative index.
         IMPOSSIBLE,
-        /// Its term is so far ahead that counting would come to an end.
+        /// The term is so far ahead that it could overflow.
         TERM_OUT_OF_REACH,
-        /// It contradicts an entry that is committed here: one of the logs was damaged.
+        /// The message conflicts with a committed entry, which means that one of the logs is corrupt.
         CONFLICTS_WITH_COMMITTED,
-        /// It says that entries are committed, or acknowledged by this member, which this member doesn't have:
-        /// one of the logs was damaged or lost.
+        /// The commit index is beyond this member's last index, which means that one of the logs was corrupted or lost.
         COMMIT_OUT_OF_RANGE,
-        /// It comes from a second leader in a term that has one.
+        /// The message comes from a second leader in the same term.
         SECOND_LEADER,
-        /// It acknowledges or rejects what this leader's log doesn't have.
+        /// The message acknowledges or rejects an index beyond this leader's last index.
         BEYOND_THE_LOG
     }
 }

@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 ///
 /// Several writes may be outstanding while the log is truncated and extended again. Each outstanding write therefore
 /// records the index up to which the log will be durable once it and all earlier writes complete. Invariant: no later
-/// change to the log has touched an entry at or below that index. A change at index i lowers every recorded index to i
-/// - 1, so the completion of an overwritten entry proves nothing about its replacement, even if the original entry
+/// change to the log has touched an entry at or below that index. A change at index `i` caps every recorded index at
+/// `i-1`, so the completion of an overwritten entry proves nothing about its replacement, even if the original entry
 /// returns with the same term:
 ///
 ///     write 1: (5, term 2)   write 2: (5, term 3)   write 3: (5, term 2)
@@ -30,13 +30,13 @@ final class WriteTracker {
     private final ArrayDeque<Outstanding> outstanding = new ArrayDeque<>();
     private long issued;
 
-    /// Highest index whose entry is in some write.
+    /// The highest index included in an issued write.
     private long written;
 
-    /// Highest index up to which the log as it is now is known to be durable. Invariant: durable <= written.
+    /// The highest index up to which the current log is known to be durable. Invariant: `durable <= written`.
     private long durable;
 
-    /// Highest commit index that is known to be durable.
+    /// The highest commit index known to be durable.
     private long durableCommit;
 
     private HardState hardState;
@@ -60,29 +60,30 @@ final class WriteTracker {
         return durableCommit;
     }
 
-    /// How far entries may be applied here and announced to others as committed. Of two voters, the one that
-    /// goes must not learn that it goes before the one that stays is sure to remember it: alone, that one
-    /// could not find out again. With more voters, those that stay are a quorum of the old configuration.
+    /// Returns the commit index that is safe to apply and to send to peers. With exactly two voters, a
+    /// configuration change is withheld until its commit index is durable. Otherwise the removed voter could learn
+    /// of its removal and leave, while the remaining one loses the commit index in a crash and has no quorum to
+    /// recover it. With more voters, the remaining ones form a quorum of the old configuration.
     ///
-    /// What is applied is announced, though, or somebody two configurations behind could be elected beside this
-    /// one: the change that has made a pair of them didn't have to wait.
+    /// Applied entries are never withheld, although the change that led to two voters did not wait for durability.
+    /// Otherwise a member that is two configurations behind could be elected as a second leader.
     long sureCommit(Membership members, Log log) {
         long sure = Math.max(durableCommit, log.applied());
         boolean waits = members.isPair() && log.changesConfiguration(sure + 1, log.committed());
         return waits ? Math.min(sure, log.committed()) : log.committed();
     }
 
-    /// As last handed to the disk.
+    /// Returns the hard state of the last issued write.
     HardState hardState() {
         return hardState;
     }
 
-    /// The sequence of the write that will take what changes now.
+    /// Returns the sequence number of the next write.
     long next() {
         return issued + 1;
     }
 
-    /// The sequence of the oldest write that is not durable; [#next] when all are.
+    /// Returns the sequence number of the oldest write that is not durable, or [#next] if all are.
     long oldestOutstanding() {
         var oldest = outstanding.peekFirst();
         return oldest == null ? next() : oldest.sequence;
@@ -92,7 +93,7 @@ final class WriteTracker {
         return outstanding.isEmpty();
     }
 
-    /// The entries from `index` on are others now, or none.
+    /// Records that the log was truncated from `index` on.
     void overwrittenFrom(long index) {
         for (var write : outstanding) {
             write.promises = Math.min(write.promises, index - 1);
@@ -101,13 +102,13 @@ final class WriteTracker {
         durable = Math.min(durable, index - 1);
     }
 
-    /// A snapshot has replaced the log; of what was durable, only what was committed is still part of it.
+    /// Records that a snapshot has replaced the log. Only the previously committed entries still count as durable.
     void replacedBy(SnapshotMeta snapshot, long committedBefore) {
         overwrittenFrom(committedBefore + 1);
         written = snapshot.index();
     }
 
-    /// One more write; it covers the log up to `lastIndex`.
+    /// Registers a write that covers the log up to `lastIndex`, and returns its completion token.
     Persisted issue(HardState state, long lastIndex) {
         issued++;
         outstanding.addLast(new Outstanding(issued, state.commit(), lastIndex));
