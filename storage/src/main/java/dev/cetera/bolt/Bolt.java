@@ -18,9 +18,8 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/// An open bolt file. Guarded: one [WriteTx] at a time, any number of [ReadTx], from any thread. The writer's
-/// place is a permit rather than a lock, so that a transaction may pass from thread to thread; readers take
-/// the newest version by one volatile read.
+/// An open bolt database. Thread-safe: it allows one [WriteTx] and any number of [ReadTx] at a time. The write lock is
+/// a semaphore, so that a transaction can move between threads. Readers obtain the latest version with a volatile read.
 public final class Bolt implements Closeable {
     private final Path path;
     private final FreelistForm form;
@@ -33,15 +32,15 @@ public final class Bolt implements Closeable {
     private volatile boolean closed;
     private volatile long freeBytes;
 
-    // ---- whoever holds the writer's place ----
+    // Guarded by the write lock
     private final Freelist freelist;
 
     private final PageRelocator pageRelocator;
 
-    /// Versions that were the newest and that readers may still hold, oldest first. Anybody may look at them.
+    /// Superseded versions that may still have readers, oldest first. May be read without the write lock.
     private final Deque<CommitVersion> older = new ConcurrentLinkedDeque<>();
 
-    /// Written by whoever holds the writer's place, read by all.
+    /// The error that left the file's state unknown. Written under the write lock, and read without it.
     private volatile @Nullable IOException failure;
 
     private Bolt(Path path, BoltOptions options, OpenFile file, CommitVersion newest, Freelist freelist)
@@ -57,10 +56,10 @@ public final class Bolt implements Closeable {
         countFree();
     }
 
-    /// Opens the file, made when absent, and takes its lock.
+    /// Opens and locks the file, creating it if it does not exist.
     ///
-    /// @throws LockedException when another process or [Bolt] has it open
-    /// @throws CorruptionException when it is not a sound bolt file
+    /// @throws LockedException if another process or [Bolt] has it open
+    /// @throws CorruptionException if it is not a valid bolt file
     public static Bolt open(Disk disk, Path path, BoltOptions options) throws IOException {
         var opened = new OpenFile(disk.open(path, OpenMode.CREATE));
         Mapping mapping = null;
@@ -75,9 +74,9 @@ public final class Bolt implements Closeable {
             var newest = new CommitVersion(path, meta, mapping);
             var free = free(newest.pages(), meta);
             var bolt = new Bolt(path, options, opened, newest, new Freelist(free));
-            // A process that was killed, or whose sync failed, leaves a meta page to be read that is perhaps not on the
-            // disk. The pages which that commit gave up are free from now on, so it must not be lost any more. Nor must
-            // the name of a file that was just made.
+            // After a kill or a failed sync, the meta page just read may exist only in the page cache. Rewrite and sync
+            // it before the pages that its commit freed are reused. Also sync the directory entry, in case the file is
+            // new.
             bolt.writeMeta(meta);
             opened.file().sync();
             syncName(disk, opened.file());
@@ -100,12 +99,12 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// The pages that nothing leads to. A list in the file is not asked which they are: one that named a page
-    /// in use would cost what is in it.
+    /// Returns the unreachable pages. A stored freelist is not trusted: if it listed a page in use, that page's
+    /// data would be overwritten.
     private static BitSet free(Pages pages, Meta meta) throws CorruptionException {
         var free = ReachablePages.free(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
-            // The list itself is in use until the next commit gives it up.
+            // The freelist's own pages are in use until the next commit frees them.
             int list = (int) FreelistPage.require(pages, meta.freelist());
             int end = list + Math.toIntExact(pages.runBytes(list) / pages.pageSize());
             int used = free.nextClearBit(list);
@@ -117,16 +116,16 @@ public final class Bolt implements Closeable {
         return free;
     }
 
-    /// A view of a file that nobody has open for writing. Neither locks nor changes it.
+    /// Opens a read-only view of a file that is not open for writing. Neither locks nor modifies the file.
     ///
-    /// @throws CorruptionException when it is not a sound bolt file, as far as its head says
+    /// @throws CorruptionException if neither meta page is valid, or the file is truncated
     public static ReadTx view(Disk disk, Path path) throws IOException {
         var opened = new OpenFile(disk.open(path, OpenMode.READ));
         try {
             var meta = soundMeta(opened, path);
             return new ReadTx(new CommitVersion(path, meta, Mapping.of(opened, meta.bytes())));
         } finally {
-            // The mapping has a use of its own.
+            // The mapping holds its own reference to the file.
             opened.release();
         }
     }
@@ -141,7 +140,7 @@ public final class Bolt implements Closeable {
         return meta;
     }
 
-    /// A view of the last commit, to be closed. Takes no lock.
+    /// Begins a read transaction on the last commit, without locking. The caller must close it.
     public ReadTx read() {
         while (true) {
             checkOpen();
@@ -158,19 +157,19 @@ public final class Bolt implements Closeable {
         for (var version : older) {
             users += version.users();
         }
-        // The newest version has one user of its own, and the writer uses the version that it began with.
+        // Exclude the newest version's own reference, and the writer's reference to its base version.
         return Math.max(0, users - 1 - (writersPlace.availablePermits() == 0 ? 1 : 0));
     }
 
-    /// Whether a change may still begin: false after a commit that left the file's state unknown. One that
-    /// failed before that, as for lack of space, changes nothing.
+    /// Returns whether a write transaction can begin. Returns false once the database is closed or a failed commit
+    /// has left the file's state unknown. A commit that fails earlier, for example on a full disk, has no effect.
     public boolean isWritable() {
         return failure == null && !closed;
     }
 
-    /// Begins a change; waits for the writer before it.
+    /// Begins a write transaction, after waiting for the current one to end.
     ///
-    /// @throws IOException when an earlier commit failed in a way that leaves the file's state unknown
+    /// @throws IOException if an earlier commit has left the file's state unknown
     public WriteTx write() throws IOException {
         writersPlace.acquireUninterruptibly();
         boolean begun = false;
@@ -190,10 +189,9 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// Takes one step towards a shorter file, in a commit of its own; for the times when there are no others.
-    /// Waits for the writer.
+    /// Performs one shrinking step in an empty commit, for use when the database is idle. Waits for the write lock.
     ///
-    /// @return false when there is nothing to do, and nothing was written
+    /// @return false if there was nothing to do and nothing was written
     public boolean shrink() throws IOException {
         try (var tx = write()) {
             if (!isTooLong()) {
@@ -204,7 +202,7 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// Whether a commit without changes would bring the file closer to what it should be.
+    /// Returns whether an empty commit would make progress on shrinking the file.
     private boolean isTooLong() throws IOException {
         var meta = newest.meta();
         long highWater = meta.highWater();
@@ -214,7 +212,8 @@ public final class Bolt implements Closeable {
                         || pageRelocator.isDue(meta, freelist.freePages()));
     }
 
-    /// Bytes that somebody may read: all of what a version can see, a copy of it also reads what is free.
+    /// Returns the highest high-water mark of all live versions, in bytes. Free pages count too, because a snapshot
+    /// copy reads them.
     private long bytesSeen() {
         long seen = newest.meta().bytes();
         for (var version : older) {
@@ -225,7 +224,7 @@ public final class Bolt implements Closeable {
         return seen;
     }
 
-    /// Frees what no reader can see any more.
+    /// Frees the pending pages that are no longer visible to any reader.
     private void releaseUnseen() {
         older.removeIf(version -> !version.isAlive());
         freelist.release(
@@ -243,12 +242,12 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// For the open [WriteTx]: the pages its freelist names.
+    /// Returns the free and pending pages. Requires the write lock.
     long[] listedPages() {
         return freelist.listed(List.of()).stream().mapToLong(page -> page).toArray();
     }
 
-    /// For the open [WriteTx], whose place is let go of by [#end].
+    /// Commits the open [WriteTx]. The write lock stays held until [#end].
     void commit(WriteTx tx) throws IOException {
         var base = tx.base();
         var spill = new Spill(freelist, base.meta().pageSize(), base.meta().highWater());
@@ -282,7 +281,7 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// How far a commit has come.
+    /// The stage that a commit has reached.
     private enum Progress {
         NOTHING_SYNCED,
         UNKNOWN,
@@ -321,10 +320,10 @@ public final class Bolt implements Closeable {
         return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid());
     }
 
-    /// A use of a mapping that reaches to the end of this commit, in a file that is long enough for it.
+    /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.
     private Mapping mappingFor(Meta meta) throws IOException {
         long size = fileLength.reach(meta.bytes());
-        // A mapping may be longer than the file, as long as nobody reads there; what is added to the file shows in it.
+        // The mapping may be longer than the file if the excess is never read. It covers the file as that grows again.
         return meta.bytes() <= newest.pages().map().byteSize()
                 ? newest.mapping().retain()
                 : Mapping.of(file, size);
@@ -344,7 +343,7 @@ public final class Bolt implements Closeable {
         countFree();
     }
 
-    /// For a [WriteTx] that is over.
+    /// Releases the base version and the write lock of a finished [WriteTx].
     void end(CommitVersion base) {
         base.release();
         writersPlace.release();
@@ -354,27 +353,27 @@ public final class Bolt implements Closeable {
         return path;
     }
 
-    /// Bytes up to the high-water mark as of the last commit.
+    /// Returns the size up to the high-water mark of the last commit, in bytes.
     public long size() {
         return newest.meta().bytes();
     }
 
-    /// Open transactions on this file; about right while some begin and others end.
+    /// Returns the number of open transactions. The result is approximate while transactions begin or end.
     public int transactions() {
-        int open = newest.users() - 1; // one use is for being the newest
+        int open = newest.users() - 1; // the newest version holds a reference to itself
         for (var version : older) {
             open += version.users();
         }
         return open;
     }
 
-    /// [#size] without the pages that are free for use.
+    /// Returns [#size] minus the free pages.
     public long sizeInUse() {
         return size() - freeBytes;
     }
 
-    /// Waits for the writer and refuses new transactions. The file and its lock are let go when the last open
-    /// [ReadTx] closes, at once when there is none.
+    /// Waits for the writer and rejects new transactions. The file is closed and unlocked as soon as no [ReadTx] is
+    /// open.
     @Override
     public void close() throws IOException {
         writersPlace.acquireUninterruptibly();

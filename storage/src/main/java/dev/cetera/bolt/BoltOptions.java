@@ -1,8 +1,9 @@
 package dev.cetera.bolt;
 
-/// How a bolt file is made and written.
+/// The options for creating and writing a bolt file.
 ///
-/// @param pageSize bytes, a power of two from 1024 to 65536; only for a new file, an old one keeps its own
+/// @param pageSize the page size of a new file in bytes, a power of two from 1024 to 65536; an existing file keeps its
+///     own
 public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinking) {
     public static final BoltOptions DEFAULTS = new BoltOptions(4096, FreelistForm.NOT_STORED, ShrinkPolicy.NEVER);
 

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A branch that changes: for each key a page in the file, or the node that will replace it.
-/// Confined to its transaction.
+/// A mutable branch page. Each key points to a page in the file or to the node that replaces it. Confined to its
+/// transaction.
 final class BranchNode extends Node {
     private long[] children;
     private @Nullable Node[] loaded;
@@ -22,7 +22,7 @@ final class BranchNode extends Node {
         }
     }
 
-    /// A new branch over pages that are written already.
+    /// Creates a branch whose children have already been spilled.
     BranchNode(List<Spill.Piece> pieces) {
         super(0, 0, pieces.size());
         children = new long[pieces.size()];
@@ -49,7 +49,7 @@ final class BranchNode extends Node {
         return children[i];
     }
 
-    /// The i-th child if it was read for change.
+    /// Returns the i-th child if it has been loaded as a node, otherwise null.
     @Nullable
     Node loaded(int i) {
         return loaded[i];
@@ -61,7 +61,7 @@ final class BranchNode extends Node {
         return node != null ? node : pages.page(children[i]);
     }
 
-    /// The i-th child, for change.
+    /// Returns the i-th child as a node, loading it if necessary.
     Node load(int i, Pages pages) throws CorruptionException {
         var node = loaded[i];
         if (node == null) {
@@ -103,7 +103,7 @@ final class BranchNode extends Node {
         count += branch.count;
     }
 
-    /// Puts the pages that came of the loaded children in their place.
+    /// Spills the loaded children and replaces them with the resulting pages.
     void replaceLoaded(Spill spill) throws CorruptionException {
         var oldKeys = keys;
         var oldChildren = children;

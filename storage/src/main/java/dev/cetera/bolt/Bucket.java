@@ -3,11 +3,11 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
-/// An ordered map from byte strings to byte strings, as one transaction sees it. Keys order as unsigned bytes.
+/// An ordered map of byte strings, as seen by one transaction. Keys are compared as unsigned bytes.
 public sealed interface Bucket permits ReadBucket, BucketWriter {
-    /// The value of a key in a new array, null when there is none.
+    /// Returns a copy of the key's value, or null if the key does not exist.
     byte @Nullable [] get(byte[] key) throws CorruptionException;
 
-    /// A cursor before the first key. In a [WriteTx] a change to the bucket ends the use of its cursors.
+    /// Returns a cursor positioned before the first key. In a [WriteTx], modifying the bucket invalidates its cursors.
     Cursor cursor();
 }

@@ -3,11 +3,11 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
-/// A bucket that its [WriteTx] changes. Confined to the transaction's thread.
+/// A writable bucket of a [WriteTx]. Confined to the transaction's thread.
 public final class BucketWriter implements Bucket {
     private static final int MAX_KEY_BYTES = 32768;
 
-    /// Far above anything that etcd accepts; four such values still make a page that one write can take.
+    /// Far above etcd's request limit, yet small enough that a page with four such values fits in one write.
     private static final int MAX_VALUE_BYTES = 1 << 28;
 
     private final WriteTx tx;
@@ -32,7 +32,7 @@ public final class BucketWriter implements Bucket {
         return tree.cursor();
     }
 
-    /// Sets a key. Neither array may change afterwards; they are copied only by the commit.
+    /// Sets a key's value. The arrays are not copied until the commit, so the caller must not modify them.
     ///
     /// @param key 1 to 32768 bytes
     /// @param value at most 256 MiB
@@ -50,14 +50,14 @@ public final class BucketWriter implements Bucket {
         tree.put(key, value, 0);
     }
 
-    /// Removes a key if it is there.
+    /// Removes a key if it exists.
     public void delete(byte[] key) throws CorruptionException {
         tx.checkOpen();
         tree.delete(key);
     }
 
-    /// How full a split leaves the pages of this bucket, for this transaction: 0.1 to 1.0, 0.5 unless set.
-    /// High for keys that only rise.
+    /// Sets how full a split leaves this bucket's pages in this transaction, from 0.1 to 1.0. The default is 0.5. A
+    /// high value suits append-only workloads.
     public void setFillPercent(double fraction) {
         tree.setFill(fraction);
     }

@@ -8,13 +8,13 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Walks everything one commit can reach and compares it with the list of free pages, as bbolt's `Tx.Check`
-/// does and in its words. Confined.
+/// Checks the pages reachable from a commit against the freelist, like bbolt's `Tx.Check` and with the same messages.
+/// Confined to one thread.
 final class Checker {
-    /// What is wrong all over need not be told to the end.
+    /// Limits the report for a badly corrupted file.
     private static final int MOST_FINDINGS = 10_000;
 
-    /// Of a key, in a finding.
+    /// The length to which a key is truncated in a finding.
     private static final int SHOWN_KEY_BYTES = 256;
 
     private final Pages pages;
@@ -26,7 +26,9 @@ final class Checker {
         this.pages = pages;
     }
 
-    /// @param free page numbers in the order of the list; null when no list says which they are
+    /// Returns the inconsistencies found.
+    ///
+    /// @param free the page IDs of the freelist, in its order, or null if there is no freelist
     static List<String> check(Pages pages, Meta meta, long @Nullable [] free) {
         var checker = new Checker(pages);
         if (free != null) {
@@ -67,7 +69,7 @@ final class Checker {
         }
     }
 
-    /// Notes that something leads to these pages; false when they cannot be looked at.
+    /// Marks a run of pages as reachable. Returns false if it is out of bounds or was already reached.
     private boolean take(long number, long run) {
         if (number < Pages.FIRST || number >= pages.highWater() || run > pages.highWater() - number) {
             findings.add("page " + Long.toUnsignedString(number) + ": out of bounds: " + pages.highWater());
@@ -87,8 +89,10 @@ final class Checker {
         return first;
     }
 
-    /// @param from no key below is smaller, null when nothing is known
-    /// @param to every key below is smaller, null when nothing is known
+    /// Checks the subtree at a page.
+    ///
+    /// @param from the inclusive lower bound of its keys, or null if unbounded
+    /// @param to the exclusive upper bound of its keys, or null if unbounded
     private void visit(long number, byte @Nullable [] from, byte @Nullable [] to, int depth) {
         if (number < Pages.FIRST || number >= pages.highWater()) {
             take(number, 1);

@@ -11,7 +11,7 @@ final class CommitVersion {
     private final Mapping mapping;
     private final AtomicInteger users = new AtomicInteger(1);
 
-    /// Takes over one use of the mapping; has one user itself.
+    /// Takes ownership of one reference to the mapping. The version starts with a reference count of one.
     CommitVersion(Path path, Meta meta, Mapping mapping) {
         this.meta = meta;
         this.pages = new Pages(path, mapping.segment(), meta.pageSize(), meta.highWater());
@@ -30,7 +30,7 @@ final class CommitVersion {
         return mapping;
     }
 
-    /// Adds a user; false when the last one has gone, and then it is too late.
+    /// Increments the reference count. Returns false if it has already dropped to zero.
     boolean retain() {
         while (true) {
             int now = users.get();

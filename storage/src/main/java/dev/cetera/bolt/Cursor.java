@@ -5,8 +5,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Walks the keys of one bucket in order. Confined to one thread at a time. Valid as long as its transaction
-/// is open and, in a [WriteTx], its bucket unchanged.
+/// Iterates over a bucket's keys in order. It is valid while its transaction is open and the bucket is not modified.
+/// Confined to one thread at a time.
 public final class Cursor {
     private enum Position {
         BEFORE_FIRST,
@@ -22,7 +22,7 @@ public final class Cursor {
     private final Elements root;
     private final Pages pages;
 
-    /// The way from the root to the leaf and the element taken in each.
+    /// The pages from the root to the current leaf. `index` holds the position in each.
     private Elements[] path = new Elements[4];
 
     private int[] index = new int[4];
@@ -34,7 +34,7 @@ public final class Cursor {
         this.pages = pages;
     }
 
-    /// Moves to the smallest key; false when the bucket is empty.
+    /// Moves to the first key. Returns false if the bucket is empty.
     public boolean first() throws CorruptionException {
         depth = 0;
         push(root, 0);
@@ -42,7 +42,7 @@ public final class Cursor {
         return settle(Direction.UP);
     }
 
-    /// Moves to the largest key; false when the bucket is empty.
+    /// Moves to the last key. Returns false if the bucket is empty.
     public boolean last() throws CorruptionException {
         depth = 0;
         push(root, root.count() - 1);
@@ -50,22 +50,23 @@ public final class Cursor {
         return settle(Direction.DOWN);
     }
 
-    /// Moves to the smallest key that is not below `key`; false when there is none.
+    /// Moves to the first key greater than or equal to `key`. Returns false if there is none.
     public boolean seek(byte[] key) throws CorruptionException {
         goTo(key);
         return settle(Direction.UP);
     }
 
-    /// As [Bucket#get], and moves as [#seek] does. Of keys that lie close together each but the first costs a
-    /// search in a page or two.
+    /// Like [Bucket#get], but also moves the cursor as [#seek] does. A lookup near the previous one searches only a
+    /// page or two.
     public byte @Nullable [] get(byte[] key) throws CorruptionException {
         boolean there = goTo(key);
         return settle(Direction.UP) && there && !isBucket() ? value() : null;
     }
 
-    /// Has the path end where the key is or would be, by way of the lowest of its pages that is sure to lead there.
+    /// Positions the path at the key or its insertion point, starting from the deepest current page whose range
+    /// contains the key.
     ///
-    /// @return whether it is there
+    /// @return whether the key exists
     private boolean goTo(byte[] key) throws CorruptionException {
         while (depth > 1 && !path[depth - 1].spans(key)) {
             depth--;
@@ -81,7 +82,8 @@ public final class Cursor {
         return found >= 0;
     }
 
-    /// Moves on; false at the end, where the cursor has no key. From before the first key this is [#first].
+    /// Moves to the next key, or to the first if the cursor is before it. Returns false at the end of the bucket,
+    /// where the cursor has no key.
     public boolean next() throws CorruptionException {
         return switch (position) {
             case BEFORE_FIRST -> first();
@@ -93,8 +95,8 @@ public final class Cursor {
         };
     }
 
-    /// Moves back; false at the beginning, where the cursor has no key. From behind the last key this is
-    /// [#last].
+    /// Moves to the previous key, or to the last if the cursor is after it. Returns false at the start of the
+    /// bucket, where the cursor has no key.
     public boolean prev() throws CorruptionException {
         return switch (position) {
             case BEFORE_FIRST -> false;
@@ -106,23 +108,23 @@ public final class Cursor {
         };
     }
 
-    /// A copy of the key. Only where the last move returned true.
+    /// Returns a copy of the key. The last move must have returned true.
     public byte[] key() throws CorruptionException {
         return leaf().key(index[depth - 1]);
     }
 
-    /// A copy of the value; empty for a bucket within the bucket.
+    /// Returns a copy of the value, or an empty array for a nested bucket.
     public byte[] value() throws CorruptionException {
         return isBucket() ? new byte[0] : leaf().value(index[depth - 1]);
     }
 
-    /// As [#value] without a copy, for who wants to know its length or a part of it: pages that nobody looks at are
-    /// not read. Valid as long as the transaction is open.
+    /// Like [#value], but without copying, so that overflow pages are read only if they are accessed. The result is
+    /// valid while the transaction is open.
     public MemorySegment valueInPlace() throws CorruptionException {
         return isBucket() ? MemorySegment.NULL : leaf().valueInPlace(index[depth - 1]);
     }
 
-    /// Whether there is a bucket at the key.
+    /// Returns whether the current element is a nested bucket.
     boolean isBucket() throws CorruptionException {
         return leaf().isBucket(index[depth - 1]);
     }
@@ -145,7 +147,7 @@ public final class Cursor {
         depth++;
     }
 
-    /// From the element at the end of the path down to a leaf, along its first or last elements.
+    /// Descends from the end of the path to a leaf, through the first or last element of each page.
     private void descend(Direction direction) throws CorruptionException {
         while (!path[depth - 1].isLeaf()) {
             var child = path[depth - 1].child(index[depth - 1], pages);
@@ -153,7 +155,7 @@ public final class Cursor {
         }
     }
 
-    /// Leaves the page when the index has run out of it, for the next one that has elements.
+    /// Moves to the nearest non-empty leaf if the index is outside the current one. Returns false if there is none.
     private boolean settle(Direction direction) throws CorruptionException {
         while (outside()) {
             depth--;

@@ -9,21 +9,21 @@ import java.io.IOException;
 final class FileLength {
     private static final long SMALLEST_FILE = 32 << 10;
 
-    /// Up to here a file that must grow doubles.
+    /// The size up to which the file grows by doubling.
     private static final long DOUBLING_END = 16 << 20;
 
-    /// Growing further it takes an eighth of its size more, within this: each growth costs a new mapping, in
-    /// which all pages in use must be found again.
+    /// The cap on the growth step of a larger file, which is about an eighth of its size. Steps are large because
+    /// each needs a new mapping, into which all pages in use must be faulted again.
     private static final long LARGEST_STEP = 1 << 30;
 
     private final DiskFile file;
     private final ShrinkPolicy how;
 
-    /// What the older of the two meta pages needs. Of a file that was just opened nobody has looked, so as
-    /// much as there is.
+    /// The length that the older meta page requires. That page is not inspected at open, so this starts at the file
+    /// size.
     private long olderMetaBytes;
 
-    /// Whether the last cut has stopped short of a round size.
+    /// Whether the last truncation stopped before reaching the rounded target size.
     private boolean cutting;
 
     FileLength(DiskFile file, ShrinkPolicy how) throws IOException {
@@ -32,9 +32,9 @@ final class FileLength {
         olderMetaBytes = file.size();
     }
 
-    /// Makes the file long enough.
+    /// Grows the file to at least `bytes`.
     ///
-    /// @return its size
+    /// @return the file size
     long reach(long bytes) throws IOException {
         long size = file.size();
         if (size < bytes) {
@@ -44,13 +44,13 @@ final class FileLength {
         return size;
     }
 
-    /// Whether the file is longer than it should be for readers who see so much of it.
+    /// Returns whether the file is worth truncating, given the length that its readers need.
     boolean isBeyond(long seen) throws IOException {
         return file.size() - rounded(seen) >= (cutting ? 1 : Math.max(1, how.leastFreeBytes()));
     }
 
-    /// Cuts off a piece that neither a reader nor a meta page leads to, if it is worth it. Both meta pages are
-    /// on the disk by now, and the commits before them can't come back.
+    /// Truncates one step of the excess that no reader or meta page references, if there is enough of it. Both meta
+    /// pages are durable at this point, so a crash cannot bring back an earlier commit.
     void cut(long seen) throws IOException {
         long needed = Math.max(seen, olderMetaBytes);
         if (how.bytesPerCut() > 0 && isBeyond(needed)) {
@@ -59,7 +59,7 @@ final class FileLength {
         }
     }
 
-    /// A commit is on the disk, with `before` in the other meta page.
+    /// Records a durable commit. `before` is now the older meta page.
     void committed(Meta before) {
         olderMetaBytes = before.bytes();
     }

@@ -5,29 +5,29 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Which pages nobody needs. A page that a commit gave up waits until no reader is left that could see it.
-/// Guarded by the writer's place in [Bolt].
+/// Tracks the free pages. A page freed by a commit stays pending until no reader can see it. Guarded by the write lock
+/// of [Bolt].
 ///
-/// Page numbers are bits of a [BitSet], so they end at 2^31: eight tebibytes of the usual page.
+/// Page IDs are indexes into a [BitSet], which limits a file to 2^31 pages, or 8 TiB with 4 KiB pages.
 final class Freelist {
-    /// The first page number that can not be counted.
+    /// The exclusive upper bound of page IDs.
     static final long END = Integer.MAX_VALUE;
 
-    /// A stretch of pages.
+    /// A run of contiguous pages.
     record Run(long first, int pages) {}
 
     private final BitSet free;
 
-    /// By the transaction that gave them up.
+    /// The pending pages, by the ID of the transaction that freed them.
     private final TreeMap<Long, List<Run>> pending = new TreeMap<>();
 
     private long freePages;
     private long pendingPages;
 
-    /// No page below this is free.
+    /// A lower bound on the IDs of the free pages.
     private int lowest;
 
-    /// No stretch as long as this is free; found out by a search, and true until pages come back.
+    /// The shortest run length for which allocation has failed since pages were last returned.
     private int tooLong = Integer.MAX_VALUE;
 
     Freelist(BitSet free) {
@@ -35,7 +35,7 @@ final class Freelist {
         freePages = free.cardinality();
     }
 
-    /// The free pages alone, to try out what fits where.
+    /// Returns a copy with only the free pages, for trial allocations.
     Freelist trial() {
         var trial = new Freelist((BitSet) free.clone());
         trial.lowest = lowest;
@@ -46,14 +46,14 @@ final class Freelist {
         return freePages;
     }
 
-    /// Pages that a stored list names: free ones and those that wait.
+    /// Returns the number of pages in a stored freelist, which holds both free and pending pages.
     long listedPages() {
         return freePages + pendingPages;
     }
 
-    /// Takes the first stretch of so many free pages.
+    /// Allocates the lowest run of `pages` contiguous free pages.
     ///
-    /// @return its first page, or -1 when there is none
+    /// @return the ID of its first page, or -1 if there is none
     long allocate(int pages) {
         if (pages >= tooLong) {
             return -1;
@@ -74,7 +74,7 @@ final class Freelist {
         return -1;
     }
 
-    /// Takes back what was allocated or has waited long enough.
+    /// Marks a run as free, after a rollback or once it is no longer pending.
     void putBack(Run run) {
         free.set((int) run.first, (int) run.first + run.pages);
         freePages += run.pages;
@@ -82,19 +82,19 @@ final class Freelist {
         tooLong = Integer.MAX_VALUE;
     }
 
-    /// Where the free pages begin that reach up to `end`; `end` itself when the page before it is not free. A
-    /// page that waits is not: somebody may still read it.
+    /// Returns the first page of the free run that ends at `end`, or `end` if there is no such run. Pending pages
+    /// do not count, because readers may still access them.
     long freeTail(long end) {
         return free.previousClearBit((int) end - 1) + 1L;
     }
 
-    /// Forgets a stretch of free pages that is no longer part of the file. [#putBack] takes it back.
+    /// Removes a run of free pages that is no longer part of the file. [#putBack] undoes this.
     void forget(Run tail) {
         free.clear((int) tail.first, (int) tail.first + tail.pages);
         freePages -= tail.pages;
     }
 
-    /// These were given up by the commit of that number.
+    /// Marks the runs freed by transaction `txid` as pending.
     void giveUp(long txid, List<Run> runs) {
         if (!runs.isEmpty()) {
             pending.computeIfAbsent(txid, _ -> new ArrayList<>()).addAll(runs);
@@ -102,7 +102,8 @@ final class Freelist {
         }
     }
 
-    /// The oldest commit that anybody still sees is this one: what it and those before it gave up is free.
+    /// Frees the pending pages of all transactions up to and including the oldest one that is still visible to a
+    /// reader.
     void release(long oldestSeen) {
         while (!pending.isEmpty() && pending.firstKey() <= oldestSeen) {
             for (var run : pending.pollFirstEntry().getValue()) {
@@ -112,7 +113,7 @@ final class Freelist {
         }
     }
 
-    /// All listed pages, and `more` besides.
+    /// Returns the free and pending pages, plus those in `more`.
     BitSet listed(List<Run> more) {
         var all = (BitSet) free.clone();
         for (var runs : pending.values()) {

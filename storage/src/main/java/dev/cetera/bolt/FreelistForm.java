@@ -1,9 +1,9 @@
 package dev.cetera.bolt;
 
-/// What a commit does with the list of free pages. Files of either form are read.
+/// Whether commits persist the freelist. Files of either form can be read.
 public enum FreelistForm {
-    /// Written with every commit, as etcd 3.2 does.
+    /// The freelist is written with every commit, as in etcd 3.2.
     STORED,
-    /// Not written; found again at open by a walk over all pages, as etcd 3.3 and later do.
+    /// The freelist is not written, and is rebuilt at open by scanning the trees, as in etcd 3.3 and later.
     NOT_STORED
 }

@@ -4,18 +4,18 @@ import dev.cetera.disk.CorruptionException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 
-/// The list of free pages as it lies in the file.
+/// The on-disk format of the freelist.
 ///
 /// ```
-/// page header 16, count in it | count x page u64, rising          up to 65534 pages
-/// page header 16, count ffff  | real count u64 | pages u64 ...    more
+/// page header 16, with count   | count x page ID u64, ascending    up to 65534 pages
+/// page header 16, count 0xffff | count u64 | page IDs u64 ...      more pages
 /// ```
 final class FreelistPage {
     private static final int OVERFLOW = 0xffff;
 
     private FreelistPage() {}
 
-    /// The number of a page that is the first of a list.
+    /// Checks that the page is a freelist page, and returns its ID.
     static long require(Pages pages, long number) throws CorruptionException {
         long offset = pages.offset(number);
         int flags = pages.map().get(Page.SHORT, offset + 8) & 0xffff;
@@ -26,7 +26,7 @@ final class FreelistPage {
         return number;
     }
 
-    /// The page numbers in the list at that page, in its order.
+    /// Returns the page IDs in the freelist at the given page, in stored order.
     static long[] read(Pages pages, long number) throws CorruptionException {
         long offset = pages.offset(require(pages, number));
         long bytes = pages.runBytes(number);
@@ -46,13 +46,13 @@ final class FreelistPage {
         return list;
     }
 
-    /// Pages that a list of so many needs.
+    /// Returns the number of pages needed to store a freelist of `count` IDs.
     static int pagesFor(long count, int pageSize) {
         long slots = count < OVERFLOW ? count : count + 1;
         return Math.toIntExact((Page.HEADER + slots * Long.BYTES) / pageSize + 1);
     }
 
-    /// Writes header and list at the position of `into`, which is little endian.
+    /// Writes the page header and the IDs at the position of `into`, which must be little-endian.
     static void encode(ByteBuffer into, long number, int run, BitSet list) {
         int count = list.cardinality();
         into.putLong(number)

@@ -3,14 +3,14 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import java.util.Arrays;
 
-/// A leaf that changes: keys, values, and which values are buckets. Confined to its transaction.
+/// A mutable leaf page, with keys, values and bucket flags. Confined to its transaction.
 final class LeafNode extends Node {
     private static final byte[] NO_VALUE = {};
 
     private byte[][] values;
     private byte[] flags;
 
-    /// A new, empty leaf.
+    /// Creates an empty leaf.
     LeafNode() {
         super(0, 0, 8);
         values = new byte[8][];
@@ -68,7 +68,7 @@ final class LeafNode extends Node {
         return false;
     }
 
-    /// Sets a key to a value, or with the flag to a bucket header. The two kinds never replace each other.
+    /// Sets a key to a value, or to a bucket header if `flag` is set. A value and a bucket cannot replace each other.
     void put(byte[] key, byte[] value, int flag) {
         int at = find(key);
         if (at >= 0) {
@@ -95,7 +95,7 @@ final class LeafNode extends Node {
         System.arraycopy(keys, i + 1, keys, i, count - i);
         System.arraycopy(values, i + 1, values, i, count - i);
         System.arraycopy(flags, i + 1, flags, i, count - i);
-        // A removed value would else be held until the commit.
+        // Drop the reference, which would otherwise keep the value alive until the commit.
         values[count] = NO_VALUE;
         shrunk = true;
     }

@@ -7,8 +7,8 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One mapping of the file, unmapped when the last commit that is read through it goes. Shared: counted by an
-/// atomic.
+/// A memory mapping of the file, unmapped when the last version that uses it is released. Thread-safe through an atomic
+/// reference count.
 final class Mapping {
     private final OpenFile file;
     private final Arena arena;
@@ -21,7 +21,7 @@ final class Mapping {
         this.segment = segment;
     }
 
-    /// A new mapping with one user.
+    /// Maps the file. The mapping starts with a reference count of one.
     @SuppressWarnings("MustBeClosedChecker") // closed by the last release
     static Mapping of(OpenFile file, long bytes) throws IOException {
         var arena = Arena.ofShared();
@@ -53,7 +53,7 @@ final class Mapping {
         }
     }
 
-    /// The file, open as long as the [Bolt] or a mapping needs it. Shared: counted by an atomic.
+    /// The file, kept open while the [Bolt] or a mapping references it. Thread-safe through an atomic reference count.
     static final class OpenFile {
         private final DiskFile file;
         private final AtomicInteger users = new AtomicInteger(1);

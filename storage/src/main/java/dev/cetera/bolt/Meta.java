@@ -3,19 +3,19 @@ package dev.cetera.bolt;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// What a meta page says: where the tree of buckets begins, and how much of the file it concerns. Immutable.
+/// The contents of a meta page, including the root bucket and the high-water mark. Immutable.
 ///
 /// ```
 /// page header 16 | magic u32 | version u32 | page size u32 | flags u32 | root u64 | sequence u64
 ///                | freelist u64 | high-water mark u64 | txid u64 | FNV-1a of the 56 bytes before it u64
 /// ```
 ///
-/// @param freelist page of the list of free pages, or [#NO_FREELIST]
-/// @param highWater first page never used
+/// @param freelist the ID of the freelist page, or [#NO_FREELIST]
+/// @param highWater the ID of the first page beyond the allocated part of the file
 record Meta(int pageSize, long root, long sequence, long freelist, long highWater, long txid) {
     static final long NO_FREELIST = -1;
 
-    /// Bytes of page header and meta together.
+    /// The combined size of the page header and the meta, in bytes.
     static final int END = 80;
 
     private static final int MAGIC = 0xED0CDAED;
@@ -23,17 +23,17 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
     private static final int BODY = 16;
     private static final int CHECKSUM = 72;
 
-    /// More than can ever be counted, with room for those that follow.
+    /// The width of a valid transaction ID. It is never reached in practice, and leaves headroom against overflow.
     private static final int TXID_BITS = 62;
 
-    /// A meta page that was read: the meta, or what is wrong with it.
+    /// The result of decoding a meta page: the meta, or the reason why it is invalid.
     sealed interface Decoded {
         record Valid(Meta meta) implements Decoded {}
 
         record Invalid(String reason) implements Decoded {}
     }
 
-    /// Reads a meta page that begins at `at`; the buffer need not hold more than the page.
+    /// Decodes the meta page at offset `at`. A buffer that is too short yields an invalid result.
     static Decoded decode(ByteBuffer bytes, int at) {
         var page = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         if (page.limit() < at + END || page.getInt(at + BODY) != MAGIC) {
@@ -62,7 +62,7 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
                 txid));
     }
 
-    /// Writes the whole page of that number at the start of `into`.
+    /// Writes a complete meta page with the given page ID at the start of `into`.
     void encode(ByteBuffer into, long pageNumber) {
         var page = into.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         page.putLong(0, pageNumber)
@@ -82,7 +82,7 @@ record Meta(int pageSize, long root, long sequence, long freelist, long highWate
         page.put(END, new byte[pageSize - END]);
     }
 
-    /// Bytes up to the high-water mark.
+    /// Returns the size up to the high-water mark, in bytes.
     long bytes() {
         return highWater * pageSize;
     }

@@ -6,16 +6,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the newer sound one of a file's two meta pages.
+/// Selects the newest valid meta page of a file.
 final class MetaPages {
-    /// Page sizes at which the second meta page is looked for when the first, which would say, is broken.
+    /// The first page size to try when searching for the second meta page, if the first one is invalid.
     private static final int SMALLEST_PAGE = 1024;
 
     private static final int PAGE_SIZES = 15;
 
     private MetaPages() {}
 
-    /// @throws CorruptionException when neither is sound, with what is wrong with the first
+    /// Returns the valid meta with the highest transaction ID.
+    ///
+    /// @throws CorruptionException with the first page's error if neither is valid
     static Meta read(DiskFile file) throws IOException {
         if (file.size() < 2L * SMALLEST_PAGE) {
             throw new CorruptionException(file.path(), -1, "file size too small");

@@ -2,12 +2,12 @@ package dev.cetera.bolt;
 
 import org.jspecify.annotations.Nullable;
 
-/// Which pages one commit of a [PageRelocator] moves, and how many. Confined.
+/// Limits which pages, and how many, the [PageRelocator] moves in one commit. Confined to one thread.
 final class MoveBudget {
-    /// In root and branch pages: some 300 of these, which perhaps come from the disk.
+    /// The maximum number of branch elements scanned. This is about 300 pages, which may have to be read from disk.
     private static final int MOST_LOOKS = 1 << 15;
 
-    /// Pages with overflow: for each all that is free may have to be searched.
+    /// The maximum number of pages with overflow. Each may require a scan of the whole freelist.
     private static final int MOST_RUNS = 32;
 
     private final Freelist freelist;
@@ -24,23 +24,23 @@ final class MoveBudget {
         this.mostPages = mostPages;
     }
 
-    /// Whether a page should lie elsewhere.
+    /// Returns whether a page is at or beyond the target and should be moved.
     boolean isBeyond(long number) {
         return number >= target;
     }
 
-    /// Counts an element that is looked at; false when there were enough.
+    /// Counts a scanned element. Returns false once the limit is exceeded.
     boolean look() {
         return looks++ < MOST_LOOKS;
     }
 
-    /// Whether a page and its overflow are left to a later commit. The first never is, whatever its size.
+    /// Returns whether a run of pages must wait for a later commit. The first run never does, whatever its size.
     boolean isLeft(int run) {
         return (pages > 0 && pages + run > mostPages) || (run > 1 && runs == MOST_RUNS);
     }
 
-    /// Takes a page and its overflow; false when nothing below the target is long enough for it. A single page
-    /// always finds a place there.
+    /// Reserves space for a page and its overflow pages. Returns false if no free run below the target is long
+    /// enough. A single page always fits.
     boolean take(int run) {
         if (run > 1) {
             if (trial == null) {

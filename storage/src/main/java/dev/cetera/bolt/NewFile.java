@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// The four pages of an empty bolt file: two metas, an empty freelist, an empty leaf.
+/// Initializes an empty bolt file, which has four pages: two meta pages, an empty freelist and an empty leaf.
 final class NewFile {
     private static final int PAGES = 4;
     private static final int FREELIST = 2;
@@ -13,8 +13,8 @@ final class NewFile {
 
     private NewFile() {}
 
-    /// Writes them into a file that never held a commit: it has nothing yet, or what an earlier attempt left. That
-    /// may look like all of them and not be on the disk: after a failed sync only what is written again gets there.
+    /// Writes the initial pages unless the file has ever held a commit. Pages from an earlier attempt are rewritten
+    /// even if they look complete, because after a failed sync only data that is written again reaches the disk.
     static void createUnlessUsed(DiskFile file, int pageSize) throws IOException {
         var image = image(pageSize);
         if (file.size() > image.length || isUsed(file, image)) {
@@ -25,7 +25,7 @@ final class NewFile {
         file.sync();
     }
 
-    /// Whether there is a byte that is neither the image's nor zero.
+    /// Returns whether the file has a nonzero byte that differs from the initial image.
     private static boolean isUsed(DiskFile file, byte[] image) throws IOException {
         var found = new byte[image.length];
         file.read(ByteBuffer.wrap(found), 0);

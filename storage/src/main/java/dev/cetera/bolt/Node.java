@@ -3,10 +3,11 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import java.util.Arrays;
 
-/// A tree page that a [WriteTx] changes. It grows without limit until [Spill] cuts it into pages.
+/// The in-memory form of a page that a [WriteTx] modifies. It grows without limit until [Spill] splits it into pages.
 /// Confined to the transaction.
 abstract sealed class Node implements Elements permits LeafNode, BranchNode {
-    /// The page this was read from, zero for a new or inline one, and how many pages it filled.
+    /// The ID of the page that this node was read from, or 0 for a new or inline node. `run` is that page's length
+    /// in pages.
     final long number;
 
     final int run;
@@ -14,7 +15,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     byte[][] keys;
     int count;
 
-    /// Whether elements went away, so that it may have become too small.
+    /// Whether elements were removed, so that the node may need rebalancing.
     boolean shrunk;
 
     Node(long number, int run, int capacity) {
@@ -23,7 +24,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
         this.keys = new byte[capacity][];
     }
 
-    /// The page in a form that can change.
+    /// Returns `from` as a node, copying it if it is a page.
     static Node load(Elements from, PageOrigin origin) throws CorruptionException {
         return switch (from) {
             case Node node -> node;
@@ -34,7 +35,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
         };
     }
 
-    /// Whether a page has a place of its own in the file, to be freed when it is replaced.
+    /// Whether a page is inline or has its own place in the file, which must be freed when the page is replaced.
     enum PageOrigin {
         FILE,
         INLINE
@@ -46,13 +47,13 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     @Override
     public abstract boolean isBucket(int i);
 
-    /// Bytes the i-th element needs in a page.
+    /// Returns the serialized size of the i-th element.
     abstract long elementBytes(int i);
 
-    /// With so few elements or fewer a page is too small.
+    /// Returns the element count at or below which the node is underfilled.
     abstract int minimum();
 
-    /// Takes over all elements of the next page of the same level.
+    /// Appends all elements of the next sibling.
     abstract void append(Node next, Pages pages) throws CorruptionException;
 
     abstract void remove(int i);
@@ -77,7 +78,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
 
     @Override
     public final int find(byte[] key) {
-        // Keys mostly rise, and then they belong behind the last.
+        // Fast path: most keys are inserted in ascending order.
         if (count == 0 || Arrays.compareUnsigned(keys[count - 1], key) < 0) {
             return -count - 1;
         }

@@ -7,8 +7,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/// A branch or leaf page in the file, with the overflow pages that belong to it, or one that lies inline in a
-/// value. Every offset read from it is checked against its end. Shared: immutable.
+/// A branch or leaf page in the file, including its overflow pages, or an inline page in a bucket's value. Every offset
+/// read from the page is bounds-checked. Immutable.
 ///
 /// ```
 /// id u64 | flags u16 | count u16 | overflow u32 | count x element of 16 bytes | keys and values
@@ -24,17 +24,17 @@ final class Page implements Elements {
     static final int HEADER = 16;
     static final int ELEMENT = 16;
 
-    /// Flag of a leaf element whose value is a bucket.
+    /// The flag of a leaf element whose value is a bucket.
     static final int BUCKET_FLAG = 1;
 
-    /// Bytes of the bucket header before an inline page: root page, zero when inline, and sequence.
+    /// The size of a bucket header: the root page ID (0 if an inline page follows) and the sequence.
     static final int BUCKET_HEADER = 16;
 
     static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-    /// Eight key bytes as a number that orders as they do.
+    /// Reads eight key bytes as a big-endian number, whose unsigned order is that of the bytes.
     private static final ValueLayout.OfLong KEY_LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
     private static final VarHandle ARRAY_KEY_LONG =
@@ -51,12 +51,14 @@ final class Page implements Elements {
     /// The location of a page.
     enum Location {
         FILE,
-        /// In the value of a bucket; it has no buckets itself.
+        /// Inside a bucket's value. An inline page cannot contain buckets.
         INLINE
     }
 
-    /// @param offset where its header begins in the mapping
-    /// @param bytes its length with all overflow pages, at least a header
+    /// Creates a view of a page and validates its element count.
+    ///
+    /// @param offset the offset of the page header in the mapping
+    /// @param bytes the length including overflow pages, at least that of a header
     Page(Pages pages, MemorySegment map, long offset, long bytes, boolean leaf, Location location)
             throws CorruptionException {
         this.pages = pages;
@@ -84,12 +86,12 @@ final class Page implements Elements {
         };
     }
 
-    /// The page's number as its header says it; zero for an inline one.
+    /// Returns the page ID from the header, which is 0 for an inline page.
     long number() {
         return map.get(LONG, offset);
     }
 
-    /// Pages it fills.
+    /// Returns the length in pages, including overflow pages.
     int run() {
         return Math.toIntExact(bytes / pages.pageSize());
     }
@@ -116,7 +118,7 @@ final class Page implements Elements {
         return map.get(INT, element(i) + 12);
     }
 
-    /// Where the i-th key begins in the mapping, after a check that key and value lie within the page.
+    /// Returns the offset of the i-th key in the mapping, after checking that the key and value are within the page.
     private long keyOffset(int i) throws CorruptionException {
         long element = element(i);
         long pos = map.get(INT, element + (leaf ? 4 : 0)) & 0xffffffffL;
@@ -134,15 +136,15 @@ final class Page implements Elements {
         return pages.corrupt(element(i), "element " + i + " extends beyond its page");
     }
 
-    /// Where the content of the elements begins, for [#contentEnd] of the first one.
+    /// Returns the offset at which keys and values begin, to be passed to [#contentEnd] for the first element.
     long contentBegin() {
         return element(count);
     }
 
-    /// Where the i-th element's key and value end. Elements lie behind each other: if they could share bytes,
-    /// a small file could hold more than all memory.
+    /// Returns the end offset of the i-th element's key and value. Overlapping elements are rejected, because they
+    /// would let a small file expand to more data than fits in memory.
     ///
-    /// @param previous the same of the element before
+    /// @param previous the end offset of the previous element
     long contentEnd(int i, long previous) throws CorruptionException {
         long from = keyOffset(i);
         if (from < previous) {
@@ -177,7 +179,7 @@ final class Page implements Elements {
         return leaf && (map.get(INT, element(i)) & BUCKET_FLAG) != 0;
     }
 
-    /// The page number a branch element points to.
+    /// Returns the page ID of the i-th child of a branch.
     long child(int i) {
         return map.get(LONG, element(i) + 8);
     }
@@ -187,7 +189,7 @@ final class Page implements Elements {
         return from.page(child(i));
     }
 
-    /// The page at which the bucket in the i-th value begins.
+    /// Returns the root page of the bucket in the i-th value.
     Page bucket(int i) throws CorruptionException {
         long header = keyOffset(i) + keyLength(i);
         int length = valueLength(i);
@@ -208,7 +210,7 @@ final class Page implements Elements {
         return new Page(pages, map, inline, length - BUCKET_HEADER, true, Location.INLINE);
     }
 
-    /// The sequence number in that bucket's header.
+    /// Returns the sequence number of the bucket in the i-th value.
     long bucketSequence(int i) throws CorruptionException {
         return map.get(LONG, keyOffset(i) + keyLength(i) + 8);
     }
@@ -237,7 +239,8 @@ final class Page implements Elements {
         return count > 0 && compare(0, key) <= 0 && compare(count - 1, key) >= 0;
     }
 
-    /// An element's key to another, eight bytes at a time: revision keys are 17 bytes long and mostly alike.
+    /// Compares an element's key with `key`, eight bytes at a time. Revision keys are 17 bytes long and usually
+    /// share a long prefix.
     private int compare(int index, byte[] key) throws CorruptionException {
         long at = element(index);
         long posAndLength = map.get(LONG, at + (leaf ? 4 : 0));

@@ -13,13 +13,13 @@ import java.util.Arrays;
 ///
 /// Guarded by the write lock of [Bolt].
 final class PageRelocator {
-    /// Commits from the end of a walk to the next, at least: what it moved is free only when its readers have
-    /// gone. Doubled for each walk that gained little, as where no free stretch takes the large pages.
+    /// The minimum number of commits between two walks, because moved pages become free only after their readers
+    /// finish. The pause doubles after each walk that gained little, as when no free run fits the large pages.
     private static final int SHORTEST_REST = 4;
 
     private static final int LONGEST_REST = 1 << 15;
 
-    /// What the target leaves free: this part of what is in use.
+    /// The target leaves spare space equal to the pages in use divided by this number.
     private static final int SPARE_PART = 16;
 
     private static final byte[] BEGIN = {};
@@ -28,7 +28,7 @@ final class PageRelocator {
     private boolean walking;
     private long target;
 
-    /// Where the walk goes on: in this bucket, with the page where this key is.
+    /// The bucket in which the walk resumes, at the page that covers `key`.
     private byte[] bucket = BEGIN;
 
     private byte[] key = BEGIN;
@@ -41,19 +41,20 @@ final class PageRelocator {
         this.how = how;
     }
 
-    /// Whether the file may become shorter at all.
+    /// Returns whether the policy allows truncating the file.
     boolean mayCut() {
         return how.bytesPerCut() > 0;
     }
 
-    /// Pages at the end that are worth a lower high-water mark.
+    /// Returns the minimum number of trailing free pages for which the high-water mark is lowered.
     long leastCut(int pageSize) {
         return Math.max(1, how.leastFreeBytes() / 16 / pageSize);
     }
 
-    /// To be asked once for each commit, or chance for one: whether it is to move pages.
+    /// Returns whether the next commit should move pages. This advances the walk's state, so call it once per
+    /// actual or potential commit.
     ///
-    /// @param free  pages, without those that wait for readers
+    /// @param free the number of free pages, excluding pending ones
     boolean isDue(Meta meta, long free) {
         if (how.bytesPerCommit() == 0) {
             return false;
@@ -93,9 +94,9 @@ final class PageRelocator {
         return (meta.highWater() - end) * meta.pageSize() >= how.leastFreeBytes() / 2;
     }
 
-    /// Marks what this commit is to move.
+    /// Marks the pages that this commit moves.
     ///
-    /// @return to be run when the commit is done; pages of one that failed are still where they were
+    /// @return an action that advances the walk, to be run only if the commit succeeds
     Runnable move(WriteTx tx, Freelist freelist) throws CorruptionException {
         long pages = how.bytesPerCommit() / tx.base().meta().pageSize();
         var budget = new MoveBudget(freelist, target, pages);

@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// Gathers neighbouring pages into one buffer, so that a commit costs a few large writes. Guarded by the
-/// writer's place in [Bolt].
+/// Coalesces adjacent pages in a buffer, so that a commit needs only a few large writes. Guarded by the write lock of
+/// [Bolt].
 final class PageWriter {
-    /// Big enough that a longer write gains nothing; a single larger page run gets a buffer of its own.
+    /// Larger writes are no faster. A page run that exceeds this size gets a temporary buffer.
     private static final int BUFFER_BYTES = 1 << 20;
 
     private static final byte[] ZEROS = new byte[4096];
@@ -29,8 +29,8 @@ final class PageWriter {
         this.bufferBytes = bufferBytes;
     }
 
-    /// Room for the pages at that place in the file: a little-endian buffer to be filled from its position
-    /// on, before [#written].
+    /// Reserves buffer space for the pages at a file position. The caller fills the returned little-endian buffer
+    /// from its current position and then calls [#written].
     ByteBuffer reserve(long position, long bytes) throws IOException {
         reserved = Math.toIntExact(bytes);
         if (used > 0 && (position != start + used || used + bytes > buffer.capacity())) {
@@ -46,7 +46,7 @@ final class PageWriter {
         return buffer;
     }
 
-    /// The reserved room is filled up to the buffer's position; the rest of it becomes zero.
+    /// Completes the reservation, padding it with zeros from the buffer's position on.
     void written() {
         int end = used + reserved;
         while (buffer.position() < end) {
@@ -66,7 +66,7 @@ final class PageWriter {
         }
     }
 
-    /// Forgets what was not flushed.
+    /// Discards the unflushed pages.
     void reset() {
         used = 0;
     }

@@ -4,15 +4,15 @@ import dev.cetera.disk.CorruptionException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 
-/// The pages of one commit in a mapping of the file. Nothing is taken on trust: a page is handed out only when
-/// all of it lies below the high-water mark and its header is sound. Shared: immutable.
+/// Provides validated access to the pages of one commit. A page is returned only if it lies entirely below the
+/// high-water mark and its header is valid. Immutable.
 ///
-/// @param highWater first page that does not belong to the commit; the mapping reaches at least that far
+/// @param highWater the ID of the first page beyond the commit; the mapping extends at least that far
 record Pages(Path file, MemorySegment map, int pageSize, long highWater) {
-    /// The two meta pages come first.
+    /// The ID of the first page after the two meta pages.
     static final long FIRST = 2;
 
-    /// The branch or leaf page of that number.
+    /// Returns the branch or leaf page with the given ID.
     Page page(long number) throws CorruptionException {
         long offset = offset(number);
         int flags = map.get(Page.SHORT, offset + 8) & 0xffff;
@@ -22,7 +22,7 @@ record Pages(Path file, MemorySegment map, int pageSize, long highWater) {
         return new Page(this, map, offset, runBytes(number), flags == Page.LEAF, Page.Location.FILE);
     }
 
-    /// Bytes of the page and those it owns beyond its own.
+    /// Returns the size of a page including its overflow pages, in bytes.
     long runBytes(long number) throws CorruptionException {
         long offset = offset(number);
         if (map.get(Page.LONG, offset) != number) {

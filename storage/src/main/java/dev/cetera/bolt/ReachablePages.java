@@ -14,7 +14,7 @@ final class ReachablePages {
         this.pages = pages;
     }
 
-    /// The pages below the high-water mark that nothing leads to.
+    /// Returns the unreachable pages below the high-water mark.
     static BitSet free(Pages pages, long root) throws CorruptionException {
         var walk = new ReachablePages(pages);
         walk.visit(root, 0);

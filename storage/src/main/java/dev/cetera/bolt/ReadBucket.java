@@ -3,7 +3,7 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
-/// A bucket of a [ReadTx]. Shared: immutable.
+/// A bucket of a [ReadTx]. Immutable.
 final class ReadBucket implements Bucket {
     private final ReadTx tx;
     private final Pages pages;

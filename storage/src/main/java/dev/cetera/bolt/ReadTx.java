@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// The file as one commit left it. Shared: any number of threads may read through it at once; whoever closes
-/// it makes sure that they are done. It stays valid while the file grows and even after [Bolt#close], which is
-/// complete only when the last one is closed. Pages it sees are not reused, so one that stays open for long
-/// makes the file grow.
+/// A read transaction: a view of the file as of one commit. Any number of threads may read through it concurrently, but
+/// all must finish before it is closed. It stays valid while the file grows and after [Bolt#close], which completes
+/// only when the last transaction is closed. Its pages are not reused, so a long-running transaction makes the file
+/// grow.
 public final class ReadTx implements Tx, Closeable {
     private final CommitVersion version;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /// Takes over one use of the version.
+    /// Takes ownership of one reference to the version.
     ReadTx(CommitVersion version) {
         this.version = version;
     }
@@ -40,7 +40,7 @@ public final class ReadTx implements Tx, Closeable {
         return root == null ? null : new ReadBucket(this, version.pages(), root);
     }
 
-    /// Where the bucket of that name begins. At the top there are buckets alone.
+    /// Returns the root page of the named bucket, or null if it does not exist. The root bucket must hold only buckets.
     static @Nullable Page bucketRoot(CommitVersion version, byte[] name) throws CorruptionException {
         var pages = version.pages();
         var leaf = (Page) Elements.leaf(pages.page(version.meta().root()), pages, name);
@@ -57,7 +57,8 @@ public final class ReadTx implements Tx, Closeable {
         return bucketNames(version);
     }
 
-    /// Of names that do not rise some could be listed but not found.
+    /// Returns the names of the top-level buckets. Rejects names that are out of order, because a lookup could miss
+    /// them.
     static List<byte[]> bucketNames(CommitVersion version) throws CorruptionException {
         var names = new ArrayList<byte[]>();
         var pages = version.pages();
@@ -92,20 +93,20 @@ public final class ReadTx implements Tx, Closeable {
         return Checker.check(version.pages(), meta, free);
     }
 
-    /// Of the file that it is a view of, as it was called when it was opened.
+    /// Returns the path under which the file was opened.
     public Path path() {
         return version.pages().file();
     }
 
-    /// Bytes of the copy form: all pages ever used, page size times high-water mark.
+    /// Returns the size of a copy in bytes: the page size times the high-water mark.
     public long size() {
         return version.meta().bytes();
     }
 
-    /// Reads a piece of the file as of this view, in the form of bbolt's copy: a whole bolt file of [#size] bytes,
-    /// for callers that send at the pace of the receiver.
+    /// Reads a chunk of a copy of the database as of this transaction. The copy is a complete bolt file of [#size]
+    /// bytes, in the format of bbolt's `Tx.WriteTo`. Reading in chunks lets the caller apply backpressure.
     ///
-    /// @return bytes read, as many as asked for unless the copy ends; -1 at its end
+    /// @return the number of bytes read, which is `length` unless the copy ends first, or -1 at the end
     public int readCopy(long position, byte[] into, int offset, int length) {
         checkOpen();
         if (position >= size()) {
@@ -123,7 +124,7 @@ public final class ReadTx implements Tx, Closeable {
         return wanted;
     }
 
-    /// The newer meta always comes first in a copy, the older only has a smaller txid.
+    /// Returns the meta pages of a copy. Page 0 holds the current meta, and page 1 the same with a lower txid.
     private ByteBuffer metaPages() {
         var meta = version.meta();
         var both = ByteBuffer.allocate(2 * meta.pageSize());

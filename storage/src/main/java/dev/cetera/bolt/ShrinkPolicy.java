@@ -12,12 +12,12 @@ package dev.cetera.bolt;
 /// @param bytesPerCommit the bytes moved per commit, or one page and its overflow pages if that is more
 /// @param bytesPerCut the bytes by which one commit truncates the file
 public record ShrinkPolicy(long leastFreeBytes, double leastFreeShare, long bytesPerCommit, long bytesPerCut) {
-    /// A file never gets shorter.
+    /// Never shrinks the file.
     public static final ShrinkPolicy NEVER = new ShrinkPolicy(Long.MAX_VALUE, 1, 0, 0);
 
-    /// A little before etcd's usual alarm for fragmentation, which is raised when more than half is free; not
-    /// for less than a file grows by at a time. A commit writes 1 MiB anyway where much is put. Ten of them a
-    /// second cut about as fast as [dev.cetera.disk.Reclaimer] does, and for the same reason.
+    /// Starts at 40% free space, just before etcd's usual fragmentation alert at 50%, and at no less than one
+    /// growth step. Moves 1 MiB per commit, which a busy commit writes anyway. At ten commits per second, it
+    /// truncates about as fast as [dev.cetera.disk.Reclaimer], so that syncs are not stalled.
     public static final ShrinkPolicy DEFAULTS = new ShrinkPolicy(16 << 20, 0.4, 1 << 20, 2 << 20);
 
     public ShrinkPolicy {

@@ -11,20 +11,19 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the nodes of one commit into pages: children before their parents, each on pages that no earlier
-/// commit uses. Decides only, until [#writeTo]; whatever comes of the commit, [#settle] or [#undo] ends it.
-/// Confined.
+/// Lays out the nodes of one commit as pages, children before parents, on pages that no earlier commit uses. Nothing is
+/// written before [#writeTo]. Every spill must end with [#settle] or [#undo]. Confined to one thread.
 final class Spill {
-    /// A leaf of no more elements is never split, however big: each page after a split keeps two.
+    /// A node with at most this many elements is never split, whatever its size: each resulting page needs at least
+    /// two.
     private static final int SPLITTABLE = 4;
 
     private static final int KEPT = 2;
 
-    /// What a branch says of a page below it.
+    /// A branch element: the first key and the ID of a child page.
     record Piece(byte[] firstKey, long number) {}
 
-    /// Elements `from` to `to` of a node, or the list of free pages, to be written as one page and its
-    /// overflow.
+    /// The contents of one page and its overflow pages: a node's elements from `from` to `to`, or the freelist.
     private record Image(Run place, @Nullable Node node, int from, int to, BitSet freelist) {}
 
     private static final BitSet NO_LIST = new BitSet();
@@ -36,7 +35,7 @@ final class Spill {
     private final List<Image> images = new ArrayList<>();
     private @Nullable Run listPlace;
 
-    /// Pages that this commit takes from the end of the file.
+    /// The trailing free pages that this commit removes from the file.
     private @Nullable Run cut;
 
     private long highWater;
@@ -52,7 +51,7 @@ final class Spill {
         return highWater;
     }
 
-    /// Gives up the pages a node was read from.
+    /// Frees the pages that a node was read from.
     void free(Node node) {
         if (node.number != 0) {
             free(new Run(node.number, node.run));
@@ -65,7 +64,7 @@ final class Spill {
 
     /// Lays out a whole tree.
     ///
-    /// @return the page of its root
+    /// @return the ID of its root page
     long write(Node root, double fillFraction) throws CorruptionException {
         fill = fillFraction;
         var pieces = root.count == 0 ? List.of(image(root, 0, 0)) : pieces(root);
@@ -78,7 +77,7 @@ final class Spill {
         return pieces.getFirst().number();
     }
 
-    /// Lays out a node and all below it; nothing for one without elements.
+    /// Lays out a node and its loaded descendants, and returns the node's pages. An empty node yields none.
     List<Piece> pieces(Node node) throws CorruptionException {
         if (node instanceof BranchNode branch) {
             branch.replaceLoaded(this);
@@ -122,9 +121,9 @@ final class Spill {
         return new Piece(from < to ? node.keys[from] : new byte[0], place.first());
     }
 
-    /// Finds a place for the list of free pages as it will be after this commit.
+    /// Allocates pages for the freelist as it will be after this commit.
     ///
-    /// @return its page
+    /// @return the ID of the freelist page
     long writeFreelist() {
         long listed =
                 freelist.listedPages() + freed.stream().mapToLong(Run::pages).sum();
@@ -132,8 +131,8 @@ final class Spill {
         return listPlace.first();
     }
 
-    /// The last thing to be decided: when the file ends in at least so many free pages, they are no longer
-    /// part of it. No commit that can still be read leads to a free page, the one before this one included.
+    /// Lowers the high-water mark past the trailing free pages if there are at least `leastPages`. Must follow all
+    /// allocations. No readable commit references a free page, including the previous commit.
     void lowerHighWater(long leastPages) {
         long end = freelist.freeTail(highWater);
         if (highWater - end >= leastPages) {
@@ -173,7 +172,7 @@ final class Spill {
         return bytes.array();
     }
 
-    /// Writes all pages, rising, neighbours in one go.
+    /// Writes all pages in ascending order, coalescing adjacent ones.
     void writeTo(PageWriter out) throws IOException {
         if (listPlace != null) {
             images.add(new Image(listPlace, null, 0, 0, freelist.listed(freed)));
@@ -192,7 +191,7 @@ final class Spill {
         out.flush();
     }
 
-    /// Writes elements as a page at the buffer's position.
+    /// Serializes elements as a page at the buffer's position.
     private static void encode(ByteBuffer out, Node node, int from, int to, long number, int pages) {
         int count = to - from;
         out.putLong(number)
@@ -220,12 +219,12 @@ final class Spill {
         out.position(data);
     }
 
-    /// The commit is done: what it replaced waits for its readers.
+    /// Completes a successful commit. The pages that it replaced become pending.
     void settle(long txid) {
         freelist.giveUp(txid, freed);
     }
 
-    /// The commit is not going to be.
+    /// Returns the allocated and truncated pages to the freelist after a failed commit.
     void undo() {
         allocated.forEach(freelist::putBack);
         if (cut != null) {

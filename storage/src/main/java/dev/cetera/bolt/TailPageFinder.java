@@ -27,13 +27,12 @@ final class TailPageFinder {
         return found;
     }
 
-    /// Where the budget ended; null when it did not.
+    /// Returns the key at which the budget ran out, or null if the search completed.
     byte @Nullable [] next() {
         return next;
     }
 
-    /// From the page on where the key is or would be. What the transaction has changed is going to be
-    /// rewritten anyway, and is passed over.
+    /// Searches the tree from the page that covers `from`. Skips modified nodes, which are rewritten anyway.
     void search(Elements root, byte[] from) throws CorruptionException {
         leafDepth = 0;
         for (var at = root; !at.isLeaf(); at = at.child(0, pages)) {
@@ -48,7 +47,7 @@ final class TailPageFinder {
         }
     }
 
-    /// False when the budget is used up.
+    /// Searches a branch. Returns false if the budget is exhausted.
     private boolean visit(Elements branch, int depth, byte[] from) throws CorruptionException {
         for (int i = branch.towards(from); i < branch.count(); i++) {
             if (!budget.look()) {
@@ -81,7 +80,7 @@ final class TailPageFinder {
         return true;
     }
 
-    /// The page below an element, 0 when it has been changed.
+    /// Returns the page ID of the i-th child, or 0 if that child has been modified.
     private static long unchanged(Elements branch, int i) {
         return switch (branch) {
             case Page page -> page.child(i);

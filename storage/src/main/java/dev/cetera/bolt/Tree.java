@@ -3,8 +3,8 @@ package dev.cetera.bolt;
 import dev.cetera.disk.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
-/// One bucket's tree while a [WriteTx] changes it: pages of the file as long as they are only read, nodes from
-/// the root down to every leaf that changed. Confined to the transaction.
+/// A bucket's B+tree in a [WriteTx]. The paths from the root to the modified leaves are nodes; all other pages are read
+/// from the file. Confined to the transaction.
 final class Tree {
     static final double DEFAULT_FILL = 0.5;
 
@@ -14,14 +14,14 @@ final class Tree {
     private double fill = DEFAULT_FILL;
     private boolean changed;
 
-    /// A tree that is in the file.
+    /// Opens an existing tree.
     Tree(Pages pages, Page root) {
         this.pages = pages;
         this.root = root;
         this.origin = root.number() == 0 ? Node.PageOrigin.INLINE : Node.PageOrigin.FILE;
     }
 
-    /// A new, empty one.
+    /// Creates an empty tree.
     Tree(Pages pages) {
         this.pages = pages;
         this.root = new LeafNode();
@@ -72,10 +72,10 @@ final class Tree {
         return (LeafNode) at;
     }
 
-    /// Has pages rewritten that the budget calls for, in the order of their keys.
+    /// Marks the pages that the budget selects for rewriting, in key order.
     ///
-    /// @param from the key at whose page to begin
-    /// @return the key to go on at with another budget, null when the end of the tree was reached
+    /// @param from a key in the first page to consider
+    /// @return the key at which to resume with a new budget, or null at the end of the tree
     byte @Nullable [] moveFrom(byte[] from, MoveBudget budget) throws CorruptionException {
         var distant = new TailPageFinder(pages, budget);
         distant.search(root, from);
@@ -85,7 +85,7 @@ final class Tree {
         return distant.next();
     }
 
-    /// Makes nodes of the pages on the way to that place.
+    /// Loads the pages along the path as nodes, so that the commit rewrites them.
     private void load(TailPageFinder.PagePath pagePath) throws CorruptionException {
         changed = true;
         var at = Node.load(root, origin);
@@ -95,8 +95,8 @@ final class Tree {
         }
     }
 
-    /// Writes the changed tree as the value of a bucket: inline when it is small enough, else a reference to
-    /// its root.
+    /// Spills the tree and returns the bucket's value: an inline bucket if the tree is small enough, otherwise a
+    /// header that points to its root.
     byte[] spillAsBucket(Spill spill, long sequence) throws CorruptionException {
         var node = tidied(spill);
         if (node instanceof LeafNode leaf && !leaf.hasBuckets() && leaf.bytes() <= pages.pageSize() / 4) {
@@ -106,14 +106,14 @@ final class Tree {
         return Spill.bucketHeader(spill.write(node, fill), sequence);
     }
 
-    /// Writes the changed tree.
+    /// Spills the tree.
     ///
-    /// @return the page of its root
+    /// @return the ID of its root page
     long spill(Spill spill) throws CorruptionException {
         return spill.write(tidied(spill), fill);
     }
 
-    /// The root after pages that have become too small were joined to their neighbours.
+    /// Merges underfilled nodes with their siblings, and returns the new root.
     private Node tidied(Spill spill) throws CorruptionException {
         var node = Node.load(root, origin);
         if (node instanceof BranchNode branch) {
@@ -157,8 +157,8 @@ final class Tree {
         return node.count <= node.minimum() || node.bytes() <= pages.pageSize() / 4;
     }
 
-    /// Makes the elements `i` and `i + 1` one. It may still be too small, or now too big: the first is looked
-    /// at again, the second is what the split is for.
+    /// Merges the children `i` and `i + 1`. The caller checks again whether the result is underfilled; an oversized
+    /// result is split during the spill.
     private void join(BranchNode branch, int i, Spill spill) throws CorruptionException {
         var left = branch.load(i, pages);
         var right = branch.load(i + 1, pages);

@@ -4,18 +4,19 @@ import dev.cetera.disk.CorruptionException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One consistent view of a bolt file.
+/// A transaction: a consistent view of a bolt file.
 public sealed interface Tx permits ReadTx, WriteTx {
-    /// The bucket of that name, null when there is none.
+    /// Returns the named bucket, or null if it does not exist.
     @Nullable
     Bucket bucket(byte[] name) throws CorruptionException;
 
-    /// The names of all top-level buckets, in order.
+    /// Returns the names of all top-level buckets, in order.
     List<byte[]> buckets() throws CorruptionException;
 
-    /// The commit this view shows; in a [WriteTx] the one it will become.
+    /// Returns the ID of the commit that this transaction reads or, for a [WriteTx], creates.
     long txid();
 
-    /// Walks everything and says what is wrong, in the words of bbolt's own check. An empty list means sound.
+    /// Checks the whole database and returns its inconsistencies, with bbolt's messages. The list is empty for a
+    /// valid file.
     List<String> check() throws CorruptionException;
 }

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The one transaction that changes the file. Confined to one thread at a time. It ends with [#commit] or
-/// [#rollback]; until then no other can begin.
+/// A write transaction. No other can begin until it ends with [#commit] or [#rollback]. Confined to one thread at a
+/// time.
 public final class WriteTx implements Tx, AutoCloseable {
     private final Bolt bolt;
     private final CommitVersion base;
@@ -19,7 +19,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     private @Nullable Tree top;
     private boolean open = true;
 
-    /// Takes over one use of the version.
+    /// Takes ownership of one reference to the version.
     WriteTx(Bolt bolt, CommitVersion base) {
         this.bolt = bolt;
         this.base = base;
@@ -59,7 +59,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         return leaf.bucketSequence(leaf.find(name));
     }
 
-    /// The bucket of that name, made when missing.
+    /// Returns the named bucket, creating it if it does not exist.
     public BucketWriter createBucket(byte[] name) throws CorruptionException {
         if (name.length == 0) {
             throw new IllegalArgumentException("bucket name required");
@@ -78,7 +78,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         return List.copyOf(names());
     }
 
-    /// The names of all buckets, those that this made included.
+    /// Returns the names of all buckets, including those created in this transaction.
     NavigableSet<byte[]> names() throws CorruptionException {
         var names = new TreeSet<byte[]>(Arrays::compareUnsigned);
         names.addAll(ReadTx.bucketNames(base));
@@ -91,14 +91,14 @@ public final class WriteTx implements Tx, AutoCloseable {
         return base.meta().txid() + 1;
     }
 
-    /// Checks the commit this one is based on, against the list of free pages that the writer really uses.
+    /// Checks the base commit against the in-memory freelist.
     @Override
     public List<String> check() throws CorruptionException {
         checkOpen();
         return Checker.check(base.pages(), base.meta(), bolt.listedPages());
     }
 
-    /// The tree that names the buckets.
+    /// Returns the tree of the root bucket, which holds the top-level buckets.
     Tree top() throws CorruptionException {
         if (top == null) {
             top = new Tree(base.pages(), base.pages().page(base.meta().root()));
@@ -106,7 +106,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         return top;
     }
 
-    /// The tree of one of [#names].
+    /// Returns the tree of a bucket listed by [#names].
     Tree tree(byte[] name) throws CorruptionException {
         var writer = writer(name);
         if (writer == null) {
@@ -115,9 +115,9 @@ public final class WriteTx implements Tx, AutoCloseable {
         return writer.tree();
     }
 
-    /// Makes every change durable in one step. After an error before the first sync (disk full, say) the file
-    /// is as before and can go on being used; after any later one nobody knows which of the two states is on
-    /// disk, and the [Bolt] refuses to write again.
+    /// Commits all changes atomically and durably. After an error before the first sync, such as a full disk, the
+    /// database is unchanged and stays usable. After a later error it is unknown which state is on disk, and the
+    /// [Bolt] rejects further writes.
     public void commit() throws IOException {
         checkOpen();
         open = false;
@@ -128,9 +128,9 @@ public final class WriteTx implements Tx, AutoCloseable {
         }
     }
 
-    /// Writes what changed.
+    /// Spills the modified buckets.
     ///
-    /// @return the page at which the buckets then begin
+    /// @return the ID of the root bucket's root page
     long spill(Spill spill) throws CorruptionException {
         var buckets = top();
         for (Map.Entry<byte[], BucketWriter> entry : writers.entrySet()) {
@@ -141,7 +141,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         return buckets.changed() ? buckets.spill(spill) : base.meta().root();
     }
 
-    /// Forgets every change. Nothing to do after [#commit].
+    /// Discards all changes. Does nothing after [#commit].
     public void rollback() {
         if (open) {
             open = false;

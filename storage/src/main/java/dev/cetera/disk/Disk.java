@@ -4,15 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A file system, as far as a member needs one. What it changes in a directory is durable only after
-/// [#syncDirectory].
+/// The file system operations that a member needs. Changes to a directory are durable only after [#syncDirectory].
 public interface Disk {
     String OWNER_ONLY_MODE = "drwx------";
 
-    /// Opens a file; a new one can be read and written by its owner alone (0600).
+    /// Opens a file. A new file gets mode 0600.
     DiskFile open(Path path, OpenMode mode) throws IOException;
 
-    /// The names in a directory, sorted.
+    /// Returns the sorted names of a directory's entries.
     List<String> list(Path directory) throws IOException;
 
     boolean exists(Path path);
@@ -21,22 +20,22 @@ public interface Disk {
 
     long size(Path path) throws IOException;
 
-    /// Makes the directory and those above it, for their owner alone (0700).
+    /// Creates a directory and its missing parents with mode 0700.
     void createDirectories(Path directory) throws IOException;
 
-    /// Whether names can be made and removed in a directory: not where it is somebody else's, nor on a file system
-    /// that can only be read.
+    /// Returns whether entries can be created and removed in a directory. This is false without write permission
+    /// and on a read-only file system.
     default boolean isWritable(Path directory) {
         return true;
     }
 
-    /// Who may do what in a directory, as `ls` shows it: `drwx------` where it is its owner's alone, and where
-    /// a file system knows no such rights.
+    /// Returns a directory's permissions in the format of `ls`. Returns `drwx------` on a file system without POSIX
+    /// permissions.
     default String mode(Path directory) throws IOException {
         return OWNER_ONLY_MODE;
     }
 
-    /// Renames in one step, replacing what was there.
+    /// Renames atomically, replacing an existing target.
     void rename(Path from, Path to) throws IOException;
 
     /// Removes a file or an empty directory.
@@ -44,13 +43,12 @@ public interface Disk {
 
     void syncDirectory(Path directory) throws IOException;
 
-    /// The machine's own file system.
+    /// Returns the real file system.
     static Disk real() {
         return new RealDisk();
     }
 
-    /// Does what the first use of a [#real] one would, which takes a tenth of a second; for a thread that has
-    /// nothing else to do.
+    /// Links the native calls ahead of the first use of [#real]. This takes about 100 ms, so it suits an idle thread.
     static void prepareReal() {
         if (Posix.AVAILABLE) {
             Posix.link();

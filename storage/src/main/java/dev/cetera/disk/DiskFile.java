@@ -15,29 +15,29 @@ public interface DiskFile extends Closeable {
 
     /// Reads until `dst` is full or the file ends.
     ///
-    /// @return bytes read, -1 at the end of the file
+    /// @return the number of bytes read, or -1 at the end of the file
     int read(ByteBuffer dst, long position) throws IOException;
 
     /// Writes all of `src`. Nothing is durable before [#sync].
     void write(ByteBuffer src, long position) throws IOException;
 
-    /// Makes the file this long: cuts it, or extends it with zeros.
+    /// Sets the file's length, truncating it or extending it with zeros.
     void truncate(long size) throws IOException;
 
-    /// Reserves blocks that read as zero up to `size`; the file becomes at least that long.
+    /// Preallocates zeroed blocks up to `size`. The file becomes at least that long.
     void allocate(long size) throws IOException;
 
-    /// Makes all that was written durable, size included (fdatasync). After an error nobody knows what is on
-    /// the disk: the caller must stop using the file, never try again.
+    /// Makes all written data and the file size durable (fdatasync). After an error the on-disk state is unknown:
+    /// the caller must stop using the file and must not retry.
     void sync() throws IOException;
 
-    /// Takes a lock that is held until the file is closed.
+    /// Acquires a lock that is held until the file is closed.
     ///
-    /// @return false when another open file holds it
+    /// @return false if another open file holds the lock
     boolean tryLock(LockKind kind) throws IOException;
 
-    /// A read-only view of the first `length` bytes, alive as long as `arena`. Later writes below `length`
-    /// show in it. The file must be that long while the view is read.
+    /// Maps the first `length` bytes read-only for the lifetime of `arena`. Later writes are visible through the
+    /// mapping. Bytes beyond the end of the file must not be accessed.
     MemorySegment map(long length, Arena arena) throws IOException;
 
     @Override

@@ -3,8 +3,8 @@ package dev.cetera.disk;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 
-/// There is no room left for a file, on the disk or in its owner's quota. To be told by this type: the reason is in
-/// the language that the system is set to.
+/// Signals that the disk is full or the user's disk quota is exceeded. Callers must check for this type, because the
+/// message depends on the system's locale.
 public final class DiskFullException extends FileSystemException {
     private static final long serialVersionUID = 1;
 

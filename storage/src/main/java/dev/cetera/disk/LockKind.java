@@ -1,10 +1,10 @@
 package dev.cetera.disk;
 
-/// Which of the system's locks excludes the other user of a file; they do not see each other.
+/// The kind of a file lock. Locks of different kinds do not conflict.
 public enum LockKind {
-    /// flock(2), as bbolt takes it on its database.
+    /// A flock(2) lock, which bbolt takes on its database.
     FLOCK,
-    /// A write lock on the whole file by fcntl(2), which conflicts with the open-file-description locks that
-    /// etcd takes on its log segments.
+    /// An fcntl(2) write lock on the whole file. It conflicts with the open file description locks that etcd takes
+    /// on its WAL segments.
     RECORD
 }

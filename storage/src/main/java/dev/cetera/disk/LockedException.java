@@ -3,7 +3,7 @@ package dev.cetera.disk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Another process, or another part of this one, has the file open for itself.
+/// Signals that a file is locked by another process, or by another open file in this one.
 public final class LockedException extends IOException {
     private static final long serialVersionUID = 1;
 

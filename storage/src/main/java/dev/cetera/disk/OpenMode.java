@@ -2,12 +2,12 @@ package dev.cetera.disk;
 
 /// How a file is opened.
 public enum OpenMode {
-    /// Must exist; never written.
+    /// Opens an existing file read-only.
     READ,
-    /// Must exist; read and written.
+    /// Opens an existing file for reading and writing.
     WRITE,
-    /// Made when absent; read and written.
+    /// Opens a file for reading and writing, creating it if it does not exist.
     CREATE,
-    /// Must be absent; read and written.
+    /// Creates a file for reading and writing, and fails if it exists.
     CREATE_NEW
 }

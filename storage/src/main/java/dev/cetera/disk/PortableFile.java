@@ -15,11 +15,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// An open file where [Posix] is not at hand. Both kinds of lock are the JDK's record lock: they exclude
-/// another process of ours and etcd's log segments, but not bbolt's flock. The process loses them when it
+/// A [DiskFile] for platforms without [Posix]. Both lock kinds use the JDK's record lock, which conflicts with other
+/// Cetera processes and with etcd's WAL locks, but not with bbolt's flock. A process loses its record locks when it
 /// closes any handle of the file, so no handle is closed before [#close].
 ///
-/// Guarded by `this`. A [RandomAccessFile] rather than a channel, because an interrupt would close a channel.
+/// Guarded by `this`. Uses a [RandomAccessFile], because an interrupt would close a channel.
 final class PortableFile implements DiskFile {
     private static final int STAGE_BYTES = 1 << 16;
 
@@ -113,7 +113,7 @@ final class PortableFile implements DiskFile {
         }
     }
 
-    /// The JDK has nothing but the system's text to say that the disk is full.
+    /// Converts a disk-full error to [DiskFullException]. The JDK identifies that error only by its message.
     private IOException typed(IOException failed) {
         var text = String.valueOf(failed.getMessage());
         if (!text.contains("No space left on device") && !text.contains("quota exceeded")) {
@@ -152,7 +152,7 @@ final class PortableFile implements DiskFile {
 
     @Override
     public synchronized MemorySegment map(long length, Arena arena) throws IOException {
-        // Only a channel can map, and it would close the file on account of an interrupt that waits.
+        // Mapping needs a channel, and a pending interrupt would make the channel close the file.
         boolean interrupted = Thread.interrupted();
         try {
             return file.getChannel().map(FileChannel.MapMode.READ_ONLY, 0, length, arena);

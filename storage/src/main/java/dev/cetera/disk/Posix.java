@@ -16,12 +16,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/// The Linux system calls of file work. They are called directly for three reasons: bbolt's lock is flock(2)
-/// and etcd's an open-file-description lock, and the JDK offers neither; a channel of the JDK closes its file
-/// when the thread using it is interrupted, and with it goes every lock; and a plain call costs less.
+/// Linux system calls for file I/O. They are called directly for three reasons. The JDK offers neither bbolt's flock(2)
+/// nor etcd's open file description locks. A JDK channel closes its file, and so drops its locks, when the calling
+/// thread is interrupted. And a direct call is cheaper.
 ///
-/// Numbers are those of Linux on x86-64 and aarch64, where they agree. Shared: stateless.
-@SuppressWarnings("restricted") // native calls are what this class is for
+/// The constants are the same on x86-64 and aarch64. Stateless.
+@SuppressWarnings("restricted") // this class exists to make native calls
 final class Posix {
     static final boolean AVAILABLE = isKnownLinux();
 
@@ -60,12 +60,12 @@ final class Posix {
 
     private Posix() {}
 
-    /// Looks the calls up now.
+    /// Links the system calls eagerly.
     static void link() {
         var _ = Call.OPEN;
     }
 
-    /// The calls, looked up when first needed.
+    /// Holds the method handles, which are linked on first use.
     private static final class Call {
         private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
         private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
@@ -106,22 +106,22 @@ final class Posix {
         }
     }
 
-    /// One system call. On failure its result is negative and it leaves the error number in `state`.
+    /// A system call. On failure it returns a negative value and stores `errno` in `state`.
     @FunctionalInterface
     interface Invocation {
         long invoke(MemorySegment state) throws Throwable;
     }
 
-    /// What a call answered.
+    /// The return value and `errno` of a call.
     record Result(long value, int errno) {
         boolean failed() {
             return value < 0;
         }
     }
 
-    /// Opens by path.
+    /// Opens a file and returns its descriptor.
     ///
-    /// @throws IOException with the system's reason
+    /// @throws IOException with the system's error message
     static int open(Path path, int flags) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(path.toString());
@@ -132,16 +132,16 @@ final class Posix {
     }
 
     static void close(int fd, Path path) throws IOException {
-        // Linux has released the descriptor even when close says EINTR; a second try might hit another file.
+        // Do not retry on EINTR: Linux has already released the descriptor, so a retry might close another file.
         var result = callOnce(state -> (int) Call.CLOSE.invokeExact(state, fd));
         if (result.failed() && result.errno != EINTR) {
             throw failure(path, result.errno);
         }
     }
 
-    /// Reads once.
+    /// Performs a single read.
     ///
-    /// @return bytes read, 0 at the end of the file
+    /// @return the number of bytes read, or 0 at the end of the file
     static int read(int fd, MemorySegment into, long position, Path path) throws IOException {
         return (int) checked(
                 call(state -> (long) Call.PREAD.invokeExact(state, fd, into, into.byteSize(), position)), path);
@@ -163,9 +163,9 @@ final class Posix {
         checked(call(state -> (int) Call.FTRUNCATE.invokeExact(state, fd, size)), path);
     }
 
-    /// Reserves blocks.
+    /// Preallocates blocks.
     ///
-    /// @return false if the file system cannot, or if the call is interrupted again and again
+    /// @return false if the file system does not support it, or if the call is interrupted repeatedly
     static boolean allocate(int fd, long size, Path path) throws IOException {
         return allocate(state -> (int) Call.FALLOCATE.invokeExact(state, fd, 0, 0L, size), path);
     }
@@ -203,7 +203,7 @@ final class Posix {
             var result = switch (kind) {
                 case FLOCK -> call(state -> (int) Call.FLOCK.invokeExact(state, fd, LOCK_EX | LOCK_NB));
                 case RECORD -> {
-                    // struct flock: type, whence, start, length, pid; all zero but the type is the whole file
+                    // struct flock: type, whence, start, length, pid. Zero for all but the type locks the whole file.
                     var lock = arena.allocate(FLOCK_BYTES, Long.BYTES);
                     lock.set(ValueLayout.JAVA_SHORT, 0, F_WRLCK);
                     yield call(state -> (int) Call.FCNTL.invokeExact(state, fd, F_OFD_SETLK, lock));
@@ -217,32 +217,32 @@ final class Posix {
         }
     }
 
-    /// Whether no directory leads to the file any more; false where that can't be found out.
+    /// Returns whether the file's link count is zero, or false if that cannot be determined.
     static boolean isNameless(int fd) throws IOException {
         var file = Path.of("/proc/self/fd/" + fd);
         return Files.isRegularFile(file)
                 && Files.getAttribute(file, "unix:nlink").equals(0);
     }
 
-    /// Whether nobody has the file open or mapped other than by this descriptor, which is when Linux grants a lease
-    /// for writing; false where there are no leases.
+    /// Returns whether this descriptor is the only open or mapped reference to the file. Linux grants a write lease
+    /// only in that case. Returns false if leases are not supported.
     static boolean isOnlyOpenAs(int fd) {
-        // Who opens it during the lease has a signal sent to this process: not SIGIO, which would end it.
+        // Opening the file during the lease signals this process. Use SIGURG, because the default SIGIO would kill it.
         return control(fd, F_SETSIG, SIGURG) && control(fd, F_SETLEASE, F_WRLCK) && control(fd, F_SETLEASE, F_UNLCK);
     }
 
-    /// fcntl(2) with a number, which is passed as a pointer is.
+    /// Calls fcntl(2) with an integer argument, which is passed the same way as a pointer.
     private static boolean control(int fd, int command, int number) {
         return !call(state -> (int) Call.FCNTL.invokeExact(state, fd, command, MemorySegment.ofAddress(number)))
                 .failed();
     }
 
-    /// Reads a mapping's pages and keeps them in memory until it is unmapped.
+    /// Faults in a mapping's pages and locks them in memory until it is unmapped.
     static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
         checked(call(state -> (int) Call.MLOCK.invokeExact(state, mapping.address(), mapping.byteSize())), path);
     }
 
-    /// A shared read-only mapping from the start of the file, unmapped when the arena closes.
+    /// Creates a shared read-only mapping from the start of the file. It is unmapped when the arena closes.
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
         long address = checked(
                 call(state -> (long) Call.MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
@@ -256,7 +256,7 @@ final class Posix {
                 .asReadOnly();
     }
 
-    /// Repeats a call while it fails with EINTR. The JVM's signal handlers ask for restarts, but tmpfs, FUSE and
+    /// Retries a call while it fails with EINTR. The JVM's signal handlers set `SA_RESTART`, but tmpfs, FUSE and
     /// network file systems return the error regardless.
     static Result call(Invocation invocation) {
         Result result;

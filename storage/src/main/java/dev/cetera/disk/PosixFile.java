@@ -10,20 +10,20 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/// An open file on Linux. Interrupting a thread neither closes it nor breaks off what it does.
+/// A [DiskFile] on Linux. An interrupt neither closes the file nor aborts an operation.
 ///
-/// Guarded by `use`: operations share it, [#close] takes it alone, because the number of a closed descriptor
-/// may at once belong to another file.
+/// Operations hold the read lock of `use` and [#close] holds its write lock, because a closed descriptor's number can
+/// be reused for another file immediately.
 final class PosixFile implements DiskFile {
     /// Mode 0600.
     static final int OWNER_ONLY = 0x180;
 
-    /// The answer of an operation that has none.
+    /// The result of an operation that returns nothing.
     private static final Boolean DONE = true;
 
     private static final int STAGE_BYTES = 1 << 18;
 
-    /// What becomes of the descriptor of a file that can be written, once nothing here uses it any more.
+    /// Disposes of the descriptor of a writable file when the file is closed and has no live mappings.
     interface Closing {
         void close(int fd, Path path) throws IOException;
     }
@@ -31,7 +31,8 @@ final class PosixFile implements DiskFile {
     private final Path path;
     private final Closing closing;
 
-    /// They outlive the descriptor, and need the file as long as it is.
+    /// The scopes of the file's mappings. A mapping can outlive the descriptor, and the file must then not be
+    /// truncated.
     private final Queue<MemorySegment.Scope> mappings = new ConcurrentLinkedQueue<>();
 
     private final ReentrantReadWriteLock use = new ReentrantReadWriteLock();
@@ -101,7 +102,7 @@ final class PosixFile implements DiskFile {
             dst.position(dst.position() + got);
             return got;
         }
-        // Native code must not see a moving array, so arrays go through a piece of native memory.
+        // The garbage collector can move heap arrays, so copy through a native buffer.
         try (var arena = Arena.ofConfined()) {
             var stage = arena.allocate(Math.min(dst.remaining(), STAGE_BYTES));
             int got = Posix.read(open, stage, position, path);

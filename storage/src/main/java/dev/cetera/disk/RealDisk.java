@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 
-/// The machine's own file system. On 64-bit Linux files are used through the system calls themselves
-/// ([PosixFile]), elsewhere through the JDK ([PortableFile]). Shared: holds no state.
+/// The real file system. Files use direct system calls on 64-bit Linux ([PosixFile]), and the JDK elsewhere
+/// ([PortableFile]). Immutable.
 final class RealDisk implements Disk {
     private static final EnumSet<PosixFilePermission> OWNER_ONLY =
             EnumSet.copyOf(PosixFilePermissions.fromString("rwx------"));

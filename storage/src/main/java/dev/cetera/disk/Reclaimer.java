@@ -11,27 +11,29 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Gives the space of large deleted files back little by little. A file system frees all of a file when it is closed
-/// for the last time, and where it tells the device of that (`discard`, as in most clouds) every sync waits meanwhile:
-/// half a second for a gigabyte. So such a file is kept open, and cut shorter in small steps.
+/// Frees the space of large deleted files gradually. A file system frees a whole file on its last close. With the
+/// `discard` mount option, which most clouds use, this blocks every sync for about half a second per gigabyte. This
+/// class therefore keeps such a file open and truncates it in small steps.
 ///
-/// A file is cut only if nobody else has it open, and it has no name, nor can get one back by a loss of power: nothing
-/// is touched that could still be read. The end of the process frees what is left. Whatever goes wrong here, and on
-/// other systems than Linux, a file is simply closed. Shared: guarded by its own lock, which is not held while the disk
-/// works.
+/// A file is truncated only if it is not open elsewhere and its deletion is durable, so no readable data is affected.
+/// Process exit frees whatever remains. After any error, and on systems other than Linux, the file is simply closed.
+///
+/// Thread-safe: guarded by `this`, which is not held during I/O.
 public final class Reclaimer implements Closeable {
-    /// Up to here a file is freed at once.
+    /// Files up to this size are freed immediately.
     static final long SMALL_BYTES = 16 << 20;
 
-    /// 16 MiB a second. Syncs beside it waited some 25 ms on a virtual disk; 50 ms at 40 MiB, over 100 at 80.
+    /// The minimum step, which yields 16 MiB/s. On a virtual disk, concurrent syncs took about 25 ms at this rate,
+    /// 50 ms at 40 MiB/s, and over 100 ms at 80 MiB/s.
     static final long STEP_BYTES = 4 << 20;
 
     private static final long PAUSE_NANOS = 250_000_000;
 
-    /// A step is at least this part of all that is held, so that it keeps up with any rate of deletion.
+    /// A step frees at least the backlog divided by this number, so that it keeps up with any rate of deletion.
     private static final int MOST_STEPS = 256;
 
-    /// Files are held only while this many times their size is free, or their size plus [#RESERVE_BYTES].
+    /// Files are held only while the free space is at least this multiple of their size, or their size plus
+    /// [#RESERVE_BYTES].
     static final int ROOM_FACTOR = 8;
 
     /// More than a member writes between two steps. By the factor alone, a backend of 8 GB would need 64 GB of free
@@ -50,16 +52,16 @@ public final class Reclaimer implements Closeable {
     @GuardedBy("this")
     private final ArrayDeque<DeletedFile> waiting = new ArrayDeque<>();
 
-    /// Whether a step is due or under way.
+    /// Whether a step is scheduled or running.
     @GuardedBy("this")
     private boolean working;
 
     @GuardedBy("this")
     private boolean closed;
 
-    /// It has a thread only while it holds something.
+    /// Creates a reclaimer, which uses a thread only while it holds files.
     ///
-    /// @param failed told when a file could not be cut or closed, by which nothing is lost
+    /// @param failed called when a file cannot be truncated or closed; no data is lost in that case
     public Reclaimer(Consumer<IOException> failed) {
         this(Reclaimer::afterPause, directory -> directory.toFile().getUsableSpace(), failed);
     }
@@ -77,8 +79,8 @@ public final class Reclaimer implements Closeable {
         });
     }
 
-    /// The machine's own file system, on which a file that is deleted or replaced while it is open for writing comes
-    /// here when it is closed.
+    /// Returns the real file system, with this reclaimer attached. A file that is deleted or replaced while open
+    /// for writing is passed to the reclaimer when it is closed.
     public Disk disk() {
         return new RealDisk(Posix.AVAILABLE, this::closeOrHold);
     }
@@ -101,7 +103,7 @@ public final class Reclaimer implements Closeable {
         }
     }
 
-    /// Beside those that wait.
+    /// Returns whether there is enough free disk space to hold this file in addition to the queued ones.
     private boolean hasRoomFor(DeletedFile file) {
         long held = file.bytes + waitingBytes();
         long free = freeBytesIn.applyAsLong(directoryOf(file));
@@ -124,7 +126,7 @@ public final class Reclaimer implements Closeable {
         return true;
     }
 
-    /// @return false when the system gives no thread for it
+    /// Schedules the next step. Returns false if no thread can be started.
     private synchronized boolean stepLater() {
         try {
             afterPause.execute(this::step);
@@ -139,7 +141,8 @@ public final class Reclaimer implements Closeable {
         return waiting.poll();
     }
 
-    /// One piece; before it all files that there is no room for any more.
+    /// Truncates the first queued file by one step, after closing the files that can no longer be held for lack of
+    /// space.
     private void step() {
         try {
             var file = next();
@@ -182,7 +185,7 @@ public final class Reclaimer implements Closeable {
         return !closed;
     }
 
-    /// @return false when files wait, and no step will come
+    /// Schedules another step if files remain. Returns false if that fails.
     private synchronized boolean goOn() {
         working = false;
         return waiting.isEmpty() || stepLater();
@@ -202,7 +205,8 @@ public final class Reclaimer implements Closeable {
         }
     }
 
-    /// Frees what is held, and from now on every file at once. A step that is due or under way is not waited for.
+    /// Frees all held files, and from now on frees every file immediately. Does not wait for a scheduled or running
+    /// step.
     @Override
     public void close() {
         synchronized (this) {

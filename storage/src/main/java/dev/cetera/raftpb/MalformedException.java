@@ -1,6 +1,7 @@
 package dev.cetera.raftpb;
 
-/// Bytes that are not the message they should be. The text is that of etcd's decoder where it has one.
+/// Signals that bytes cannot be decoded as the expected message. The text matches that of etcd's decoder, if it has
+/// one.
 public final class MalformedException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -5,44 +5,43 @@ import dev.cetera.raft.Message;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Raft's messages as the bytes of etcd 3.3's raftpb, and back.
+/// Encodes and decodes raft messages in the raftpb format.
 ///
-/// Encoding gives what etcd 3.3 writes, an empty snapshot included. Decoding takes what any release writes (a
-/// field may be missing or unknown) and refuses what no member says: a known field of another wire type, a
-/// number that is no position, entries that don't follow each other, ids that are 0. So a message that comes
-/// out of here makes sense in itself; whether it makes sense now is for raft to say. No decoder allocates more
-/// than in proportion to its input.
+/// Encoding produces the same bytes as etcd 3.3, including the empty snapshot. Decoding accepts the output of any
+/// release, with missing or unknown fields. It rejects what no correct member sends: a wrong wire type, an out-of-range
+/// index or term, non-consecutive entries, or a zero ID. A decoded message is therefore internally consistent, and raft
+/// validates it against the current state. Allocation is proportional to the input size.
 public final class MessageCodec {
     private static final byte[] LINK_HEARTBEAT = {
-        0x08, 0x08, 0x10, 0, 0x18, 0, 0x20, 0, 0x28, 0, 0x30, 0, 0x40, 0, // heartbeat, all zero
+        0x08, 0x08, 0x10, 0, 0x18, 0, 0x20, 0, 0x28, 0, 0x30, 0, 0x40, 0, // MsgHeartbeat with all fields zero
         0x4a, 0x08, 0x12, 0x06, 0x0a, 0, 0x10, 0, 0x18, 0, // the empty snapshot
         0x50, 0, 0x58, 0
     };
 
     private MessageCodec() {}
 
-    /// What bytes turned out to be.
+    /// The result of decoding a message.
     public sealed interface Decoded {
         /// A decoded message to pass to raft.
         record RaftMessage(Message message) implements Decoded {}
 
-        /// Only tells that the connection lives: a heartbeat from nobody to nobody.
+        /// A transport keepalive: a heartbeat whose sender and recipient are both 0.
         record LinkHeartbeat() implements Decoded {}
 
-        /// A type that no member sends to another one (the sender's own business), or an unknown one.
+        /// A message of a local-only or unknown type.
         ///
-        /// @param type unsigned, as it was written
+        /// @param type the unsigned value from the wire
         record Ignored(long type, long to, long from) implements Decoded {}
     }
 
-    /// The bytes that [#encode(Message, ByteBuffer)] will write.
+    /// Returns the number of bytes that [#encode(Message, ByteBuffer)] writes.
     ///
-    /// @throws ArithmeticException beyond 2 GiB
+    /// @throws ArithmeticException if the size exceeds 2 GiB
     public static int size(Message message) {
         return MessageEncoder.of(message).size();
     }
 
-    /// Writes a message; `into` has room for [#size] bytes.
+    /// Writes a message. `into` must have [#size] bytes remaining.
     public static void encode(Message message, ByteBuffer into) {
         MessageEncoder.of(message).write(into);
     }
@@ -54,17 +53,17 @@ public final class MessageCodec {
         return bytes.array();
     }
 
-    /// The bytes of [Decoded.LinkHeartbeat].
+    /// Returns the encoding of a [Decoded.LinkHeartbeat].
     public static byte[] linkHeartbeat() {
         return LINK_HEARTBEAT.clone();
     }
 
-    /// The bytes that [#encode(Entry, ByteBuffer)] will write.
+    /// Returns the number of bytes that [#encode(Entry, ByteBuffer)] writes.
     public static int size(Entry entry) {
         return MessageEncoder.size(entry);
     }
 
-    /// Writes an entry alone; `into` has room for [#size(Entry)] bytes.
+    /// Writes a single entry. `into` must have [#size(Entry)] bytes remaining.
     public static void encode(Entry entry, ByteBuffer into) {
         MessageEncoder.write(entry, into);
     }
@@ -77,8 +76,8 @@ public final class MessageCodec {
         return new MessageDecoder(new ProtoReader("Message", bytes, offset, length)).result();
     }
 
-    /// Refuses entries that can't stand in one log behind `prevIndex` and `prevTerm`, as a leader of `term`
-    /// has it. For those whose frames carry entries without a message around them.
+    /// Checks that the entries can follow `prevIndex` and `prevTerm` in the log of a leader of `term`. For stream
+    /// formats that carry entries without an enclosing message.
     public static void checkSequence(long term, long prevTerm, long prevIndex, List<Entry> entries)
             throws MalformedException {
         MessageDecoder.checkSequence(term, prevTerm, prevIndex, entries);

@@ -18,10 +18,10 @@ import java.util.List;
 /// Decodes one message: it parses all fields, then interprets them according to the message type. Messages that no
 /// correct member could have sent are rejected here and never reach raft. Confined to one thread.
 final class MessageDecoder {
-    /// More than fit into the 1 MiB that a leader puts into one message.
+    /// More entries than fit in a leader's 1 MiB message limit.
     private static final int MAX_ENTRIES = 1 << 18;
 
-    /// A request's number has 8 bytes.
+    /// The size limit of a context. etcd's request IDs have 8 bytes.
     private static final int MAX_CONTEXT = 1024;
 
     private long type;
@@ -37,7 +37,7 @@ final class MessageDecoder {
     private long hint;
     private byte[] context = Message.NO_CONTEXT;
 
-    /// An entry as it stands in a message: one that is proposed has neither term nor index.
+    /// An entry as it appears on the wire. A proposed entry has neither a term nor an index.
     private record Raw(EntryType type, long term, long index, byte[] data) {}
 
     MessageDecoder(ProtoReader in) throws MalformedException {
@@ -188,7 +188,7 @@ final class MessageDecoder {
         }
     }
 
-    /// Every member has to be able to apply it.
+    /// Rejects a configuration change that cannot be decoded, because every member must be able to apply it.
     private static void checkChange(EntryType type, byte[] data) throws MalformedException {
         if (type == EntryType.CONF_CHANGE) {
             var _ = RaftCodec.decodeConfChange(data);
@@ -232,7 +232,7 @@ final class MessageDecoder {
         require(good, "with an invalid membership in its snapshot");
     }
 
-    /// The number of a read request is the data of the one entry.
+    /// Returns the context of a ReadIndex message, which is the data of its only entry.
     private byte[] question() throws MalformedException {
         require(entries.size() == 1, "with " + entries.size() + " entries");
         byte[] number = entries.getFirst().data();

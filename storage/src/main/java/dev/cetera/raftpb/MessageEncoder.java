@@ -29,7 +29,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
 
     private static final byte[] EMPTY_SNAPSHOT = {0x12, 0x06, 0x0a, 0, 0x10, 0, 0x18, 0};
 
-    /// What is beside type, ids and term.
+    /// The fields other than the type, the member IDs and the term.
     private record Fields(
             long logTerm,
             long index,
@@ -166,7 +166,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
         putOptional(into, 12, fields.context);
     }
 
-    // ---- entries ----
+    // Entries
 
     static int size(Entry entry) {
         return Math.toIntExact(
@@ -188,7 +188,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
         putOptional(into, 4, data);
     }
 
-    // ---- the snapshot ----
+    // Snapshot
 
     private long snapshotSize() {
         var snapshot = fields.snapshot;
@@ -213,7 +213,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
         return RaftCodec.encode(meta);
     }
 
-    // ---- fields; all field numbers here fit into one byte with their wire type ----
+    // Fields. Every tag used here fits in one byte.
 
     private static long varints(long... values) {
         long size = 0;

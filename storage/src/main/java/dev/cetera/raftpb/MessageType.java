@@ -1,7 +1,6 @@
 package dev.cetera.raftpb;
 
-/// The numbers of raftpb's message types that members send to each other. All others (0 and 1, 10 to 12, 19 to
-/// 23) are inputs of one member's own machine.
+/// The raftpb message types that members send to each other. The others (0, 1, 10 to 12, 19 to 23) are local messages.
 final class MessageType {
     static final int PROP = 2;
     static final int APP = 3;

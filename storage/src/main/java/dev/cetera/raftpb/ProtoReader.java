@@ -3,8 +3,8 @@ package dev.cetera.raftpb;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 
-/// Reads the fields of one protobuf message, as strict as etcd's decoder: a known field must have its own wire
-/// type, unknown fields are skipped. Allocates nothing but what [#bytes] returns. Confined.
+/// Reads the fields of a protobuf message as strictly as etcd's decoder: a known field must have the expected wire
+/// type, and unknown fields are skipped. Only [#bytes] copies data. Confined to one thread.
 ///
 /// ```
 /// while (in.next()) {
@@ -29,7 +29,9 @@ public final class ProtoReader {
     private int field;
     private int wireType;
 
-    /// @param message the message's name, for error texts
+    /// Creates a reader for a range of `buffer`.
+    ///
+    /// @param message the name of the message type, for error messages
     public ProtoReader(String message, byte[] buffer, int offset, int length) {
         this.message = message;
         this.buffer = buffer;
@@ -37,7 +39,7 @@ public final class ProtoReader {
         this.limit = offset + length;
     }
 
-    /// Moves to the next field; false at the end of the message.
+    /// Moves to the next field. Returns false at the end of the message.
     public boolean next() throws MalformedException {
         if (position == limit) {
             return false;
@@ -64,7 +66,7 @@ public final class ProtoReader {
         return readVarint();
     }
 
-    /// A number that means a position, a term or the like: never negative.
+    /// Reads a varint that must not be negative, such as an index or a term.
     public long count(String name) throws MalformedException {
         long value = varint(name);
         if (value < 0) {
@@ -74,7 +76,7 @@ public final class ProtoReader {
         return value;
     }
 
-    /// A number of a repeated field, or many packed into a byte string.
+    /// Reads one element of a repeated varint field, or all of them if the field is packed.
     public void varints(String name, LongConsumer each) throws MalformedException {
         if (wireType != BYTES) {
             each.accept(varint(name));
@@ -96,7 +98,7 @@ public final class ProtoReader {
         return Arrays.copyOfRange(buffer, from, from + length);
     }
 
-    /// The embedded message of the current field.
+    /// Returns a reader for the embedded message in the current field.
     public ProtoReader message(String name) throws MalformedException {
         int length = length(name);
         int from = position;
@@ -104,7 +106,7 @@ public final class ProtoReader {
         return new ProtoReader(name, buffer, from, length);
     }
 
-    /// Moves past the bytes of the current field, which begin at [#position] minus the returned length.
+    /// Skips the current bytes field and returns its length. Its data ends at [#position].
     public int skipBytes(String name) throws MalformedException {
         int length = length(name);
         position += length;
@@ -115,7 +117,7 @@ public final class ProtoReader {
         return position;
     }
 
-    /// Moves past the current field, whatever it is.
+    /// Skips the current field, whatever its wire type.
     public void skip() throws MalformedException {
         int depth = 0;
         int type = wireType;

@@ -2,8 +2,8 @@ package dev.cetera.raftpb;
 
 import java.util.Arrays;
 
-/// Collects the bytes of protobuf messages by the rules of etcd's proto2 encoder: a number is written even
-/// when it is 0, a byte string only when there is one. Can be [cleared][#clear] and used again. Confined.
+/// Writes protobuf messages as etcd's proto2 encoder does: numbers are written even when 0, and callers omit absent
+/// byte strings. Reusable after [#clear]. Confined to one thread.
 public final class ProtoWriter {
     private byte[] buffer;
     private int size;
@@ -23,12 +23,12 @@ public final class ProtoWriter {
         return bytes(field, value, value.length);
     }
 
-    /// An embedded message.
+    /// Writes an embedded message.
     public ProtoWriter message(int field, ProtoWriter message) {
         return bytes(field, message.buffer, message.size);
     }
 
-    /// The beginning of a byte string whose bytes follow by other means.
+    /// Writes the tag and length of a bytes field. The caller writes its data separately.
     public ProtoWriter bytesHead(int field, int length) {
         require(20);
         tag(field, ProtoReader.BYTES);
@@ -45,7 +45,7 @@ public final class ProtoWriter {
         return size;
     }
 
-    /// What was written so far lies in the first [#size] bytes; valid until the next write.
+    /// Returns the internal buffer, whose first [#size] bytes are the output. It is valid until the next write.
     public byte[] buffer() {
         return buffer;
     }

@@ -12,14 +12,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Raft's records as the bytes of etcd 3.3's raftpb, and back.
+/// Encodes and decodes raft's records in the raftpb format.
 ///
-/// Encoding gives exactly what etcd 3.3 writes. Decoding takes what any release writes: fields may be missing
-/// (then they are 0) or unknown (then they are skipped), but a known field of another wire type, an unknown
-/// enum value or a negative position is refused. No decoder allocates more than its input is long.
+/// Encoding produces the same bytes as etcd 3.3. Decoding accepts the output of any release: missing fields are 0 and
+/// unknown fields are skipped. It rejects a wrong wire type, an unknown enum value, and a negative index or term.
+/// Allocation is bounded by the input size.
 ///
-/// Where a byte string is empty in a record it is absent in the bytes: etcd writes it so for the entries and
-/// changes that have none.
+/// An empty byte string is omitted from the encoding, as etcd omits it for entries and changes without data.
 public final class RaftCodec {
     private static final List<EntryType> ENTRY_TYPES = List.of(EntryType.values());
 
@@ -54,7 +53,8 @@ public final class RaftCodec {
         return out.toBytes();
     }
 
-    /// As etcd 3.4 writes it. What leaves a joint configuration and has no context is empty.
+    /// Encodes a change as etcd 3.4 does. A change that leaves a joint configuration and has no context encodes as
+    /// empty.
     public static byte[] encode(ConfChangeV2 change) {
         if (change.leavesJoint() && change.context().length == 0) {
             return Entry.NO_DATA;
@@ -116,7 +116,7 @@ public final class RaftCodec {
         return new ConfChange(id, changeType(type), node, context);
     }
 
-    /// Nothing at all leaves a joint configuration.
+    /// Decodes a change. Empty input is the change that leaves a joint configuration.
     public static ConfChangeV2 decodeConfChangeV2(byte[] bytes) throws MalformedException {
         var in = reader("ConfChangeV2", bytes);
         long transition = 0;
@@ -164,9 +164,9 @@ public final class RaftCodec {
         return new Snapshot(meta, data);
     }
 
-    // ---- pieces that write into, or read out of, a larger buffer ----
+    // Encoding and decoding within a larger buffer
 
-    /// Everything of an entry but its data bytes, which follow directly when there are any.
+    /// Writes an entry except for its data bytes, which the caller must write next.
     public static void writeHead(ProtoWriter out, Entry entry) {
         out.varint(1, number(entry.type())).varint(2, entry.term()).varint(3, entry.index());
         if (entry.data().length > 0) {
@@ -254,7 +254,7 @@ public final class RaftCodec {
         out.message(1, conf).varint(2, meta.index()).varint(3, meta.term());
     }
 
-    /// The fields of a joint configuration are written only in one: etcd 3.3 knows none, and wrote none.
+    /// Writes a configuration. The joint fields are written only if set, because etcd 3.3 does not have them.
     private static void write(ProtoWriter out, ConfState conf) {
         writeIds(out, 1, conf.voters());
         writeIds(out, 2, conf.learners());

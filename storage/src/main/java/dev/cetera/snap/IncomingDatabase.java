@@ -9,25 +9,23 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 
-/// A database on its way in, under a name that nobody looks for until it is whole:
+/// A database snapshot that is being received. It has a temporary name until it is complete:
 ///
-///     tmpN  --write...--  sync  --checked--  rename to INDEX.snap.db  --  directory synced
+///     write tmpN -> sync -> verify -> rename to INDEX.snap.db -> sync directory
 ///
-/// So a name `INDEX.snap.db` always means a file that was complete, checked and durable, whatever came after.
-/// Whatever fails on the way leaves nothing behind, unless the disk refuses even that; the next start removes
-/// the rest. Confined to one thread at a time.
+/// A file named `INDEX.snap.db` is therefore always complete, verified and durable. After a failure the partial file is
+/// deleted; if that fails too, the next start removes it. Confined to one thread at a time.
 public final class IncomingDatabase implements Closeable {
-    /// Looks into a complete file.
+    /// Verifies a completely received file.
     @FunctionalInterface
     public interface Check {
-        /// Returns when the file may be used.
+        /// Returns normally if the file is valid.
         ///
-        /// @throws IOException when it must not, with the reason
+        /// @throws IOException if it is not
         void of(Path file) throws IOException;
     }
 
-    /// That may be written before they are synced. The log's syncs wait for whatever else the disk has to do, and a
-    /// whole database takes it seconds.
+    /// The number of bytes written between syncs. Syncing a whole database at once would block WAL syncs for seconds.
     static final int MOST_UNSYNCED_BYTES = 4 << 20;
 
     private final Disk disk;
@@ -58,12 +56,12 @@ public final class IncomingDatabase implements Closeable {
                 var file = disk.open(temporary, OpenMode.CREATE_NEW);
                 return new IncomingDatabase(disk, dir, temporary, destination, file);
             } catch (FileAlreadyExistsException _) {
-                // Another one that arrives at the same time was faster.
+                // A concurrent transfer took this name first.
             }
         }
     }
 
-    /// Appends a piece. After an error there is only [#close].
+    /// Appends a chunk. After an error, only [#close] may be called.
     public void write(ByteBuffer piece) throws IOException {
         int length = piece.remaining();
         file.write(piece, bytes);
@@ -74,12 +72,12 @@ public final class IncomingDatabase implements Closeable {
         }
     }
 
-    /// So far.
+    /// Returns the number of bytes written so far.
     public long bytes() {
         return bytes;
     }
 
-    /// All bytes were written: makes them durable and has them looked into. May take seconds.
+    /// Syncs, closes and verifies the file after the last write. This may take seconds.
     public void complete(Check check) throws IOException {
         file.sync();
         fileOpen = false;
@@ -87,8 +85,8 @@ public final class IncomingDatabase implements Closeable {
         check.of(temporary);
     }
 
-    /// Gives the complete file its own name. Where there is one of that name already it is as good, and stays.
-    /// On return there is one, durable, and so is the name.
+    /// Renames the completed file to its final name, or keeps an existing file of that name, which is equivalent.
+    /// On return, the file and its directory entry are durable.
     public void publish() throws IOException {
         if (disk.exists(destination)) {
             disk.syncDirectory(dir);
@@ -99,7 +97,7 @@ public final class IncomingDatabase implements Closeable {
         try {
             disk.syncDirectory(dir);
         } catch (IOException failed) {
-            // It may be gone after a power loss, so nobody may count on it.
+            // The rename may not survive a power loss, so remove the file before it is relied on.
             try {
                 disk.delete(destination);
             } catch (IOException again) {
@@ -109,7 +107,7 @@ public final class IncomingDatabase implements Closeable {
         }
     }
 
-    /// Removes what was not finished. Idempotent.
+    /// Closes the file and deletes it unless it was published. Idempotent.
     @Override
     public void close() throws IOException {
         try {

@@ -21,19 +21,18 @@ import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The snapshot files of one directory. Immutable; may be used from any thread, but one snapshot is saved at a
-/// time.
+/// Manages the snapshot files in a directory. Immutable and thread-safe, but only one snapshot may be saved at a time.
 ///
 /// ```
 /// file   1: crc of data (CRC-32C), 2: data
-/// data   raftpb.Snapshot; its own data is the v2 store as JSON
-/// name   term, then index, so that names in order are snapshots in order
+/// data   raftpb.Snapshot, whose data is the v2 store as JSON
+/// name   term, then index, so that names sort from oldest to newest
 /// ```
 public final class Snapshots {
     private static final String SNAPSHOT = ".snap";
     private static final String BROKEN = ".broken";
     private static final String DATABASE = ".snap.db";
-    /// Of a database that is arriving; a number follows, as in etcd.
+    /// The name prefix of a database that is being received. A number follows, as in etcd.
     static final String TEMPORARY = "tmp";
 
     private static final String DEFRAGMENTING = "db.tmp";
@@ -43,28 +42,31 @@ public final class Snapshots {
     private final Path dir;
     private final BiConsumer<Level, String> log;
 
-    /// @param log receives etcd's lines about files that are broken, unknown or deleted
+    /// Creates a manager for `dir`.
+    ///
+    /// @param log receives etcd's log messages about corrupt, unexpected and deleted files
     public Snapshots(Disk disk, Path dir, BiConsumer<Level, String> log) {
         this.disk = disk;
         this.dir = dir;
         this.log = log;
     }
 
-    /// Writes a snapshot. Durable on return, its name included. A file that could not be completed is removed.
+    /// Writes a snapshot. On return, the file and its directory entry are durable. An incomplete file is deleted.
     public void save(Snapshot snapshot) throws IOException {
         save(snapshot.meta(), encode(snapshot));
     }
 
-    /// What [#save(SnapshotMeta, byte\[\])] writes.
+    /// Encodes a snapshot for [#save(SnapshotMeta, byte\[\])].
     public static byte[] encode(Snapshot snapshot) {
         return RaftCodec.encode(snapshot);
     }
 
-    /// As [#save(Snapshot)], of one that is encoded already.
+    /// Like [#save(Snapshot)], for a snapshot that is already encoded.
     public void save(SnapshotMeta meta, byte[] data) throws IOException {
         int crc = crc(data);
         if (crc == 0) {
-            // One of four billion is unreadable to every etcd; the next one, at another index, will not be.
+            // etcd cannot read a snapshot whose CRC is 0. The chance is 1 in 2^32, and the next snapshot has another
+            // CRC.
             throw new IOException("snap: checksum of the snapshot at index " + meta.index()
                     + " is 0, which readers treat as missing");
         }
@@ -86,8 +88,8 @@ public final class Snapshots {
         disk.syncDirectory(dir);
     }
 
-    /// The newest snapshot that can be read and that `valid` accepts, null when there is none. Files that
-    /// cannot be read are set aside as `.broken`.
+    /// Returns the newest readable snapshot that `valid` accepts, or null if there is none. Corrupt files are
+    /// renamed with the suffix `.broken`.
     public @Nullable Snapshot newest(Predicate<SnapshotMeta> valid) throws IOException {
         var names = new ArrayList<String>();
         for (var name : disk.list(dir)) {
@@ -106,7 +108,7 @@ public final class Snapshots {
         return null;
     }
 
-    /// Files that [#newest], now or in an earlier run, could not read and has set aside.
+    /// Returns the corrupt files that [#newest] has renamed, in this run or an earlier one.
     public List<Path> setAside() throws IOException {
         return disk.list(dir).stream()
                 .filter(name -> name.endsWith(BROKEN))
@@ -114,9 +116,9 @@ public final class Snapshots {
                 .toList();
     }
 
-    /// The snapshot in one file.
+    /// Reads a snapshot file.
     ///
-    /// @throws CorruptionException `snap: empty snapshot`, `snap: crc mismatch` or what its bytes lack
+    /// @throws CorruptionException with `snap: empty snapshot`, `snap: crc mismatch` or a decoding error
     public static Snapshot load(Disk disk, Path file) throws IOException {
         byte[] bytes = readAll(disk, file);
         try {
@@ -126,11 +128,11 @@ public final class Snapshots {
         }
     }
 
-    /// Deletes what an earlier run was busy with when it ended: databases half defragmented or half received,
-    /// and received ones that no snapshot needs any more. Only for whoever holds the locks of this member's
-    /// files: else it might be the work of a member that is running.
+    /// Deletes the files that an earlier run left behind: partially defragmented or partially received databases,
+    /// and received databases that no snapshot needs. The caller must hold the member's file locks, because the
+    /// files could otherwise belong to a running member.
     ///
-    /// @param index of the snapshot that the member starts from; the backend has what it covers
+    /// @param index the index of the snapshot that the member starts from, which the backend already covers
     public void removeLeftovers(long index) throws IOException {
         var names = disk.list(dir);
         for (var name : names) {
@@ -145,8 +147,9 @@ public final class Snapshots {
         }
     }
 
-    /// A log may come to count a snapshot late: when the commit index passes it that a crash kept from being
-    /// written with it. Then the database must still be there.
+    /// Returns whether a received database has a snapshot file. If a crash lost the commit index that was written
+    /// with a snapshot, the snapshot becomes valid later, when the commit index passes it. Its database must still
+    /// exist then.
     private static boolean hasSnapshot(String database, List<String> names) {
         var ending = "-" + database.substring(0, 16) + SNAPSHOT;
         return names.stream().anyMatch(name -> name.endsWith(ending));
@@ -164,18 +167,18 @@ public final class Snapshots {
         return name.matches("[0-9a-f]{16}\\.snap\\.db");
     }
 
-    /// A database that belongs to the snapshot of this index begins to arrive. It ends up at [#database].
+    /// Starts receiving the database for the snapshot at `index`. Its final path is [#database].
     ///
-    /// @throws IOException when there is no room or the disk fails; nothing is left behind
+    /// @throws IOException if the disk is full or fails; no file is left behind
     public IncomingDatabase receive(long index) throws IOException {
         return IncomingDatabase.begin(disk, dir, database(index));
     }
 
-    /// Deletes the oldest `.snap` files until at most `max` are left; 0 keeps all. Received databases go by
-    /// [#deleteDatabases].
+    /// Deletes the oldest `.snap` files until at most `max` remain; 0 keeps all. [#deleteDatabases] deletes
+    /// received databases.
     ///
-    /// @param counted the snapshot that the log goes on from, null for none. It is never deleted: newer files
-    ///     may be there that the log does not know, because a crash came between the two
+    /// @param counted the snapshot that the WAL continues from, or null. It is never deleted, because a crash may
+    ///     have left newer files that the WAL has no record of.
     /// @return the names of the deleted files
     public List<String> purge(int max, @Nullable Path counted) throws IOException {
         var purged = new ArrayList<String>();
@@ -185,7 +188,7 @@ public final class Snapshots {
         return purged;
     }
 
-    /// Deletes the received databases of these indexes.
+    /// Deletes the received databases whose index matches the predicate.
     public void deleteDatabases(LongPredicate indexes) throws IOException {
         for (var name : disk.list(dir)) {
             if (isDatabase(name) && indexes.test(indexOf(name))) {
@@ -194,12 +197,12 @@ public final class Snapshots {
         }
     }
 
-    /// Where the snapshot of this index and term lies.
+    /// Returns the path of a snapshot's file.
     public Path file(SnapshotMeta meta) {
         return dir.resolve("%016x-%016x".formatted(meta.term(), meta.index()) + SNAPSHOT);
     }
 
-    /// Where the database that was received with the snapshot of this index lies until it is taken into use.
+    /// Returns the path at which the database received with the snapshot at `index` is kept until it is installed.
     public Path database(long index) {
         return dir.resolve("%016x".formatted(index) + DATABASE);
     }

@@ -3,7 +3,7 @@ package dev.cetera.wal;
 import dev.cetera.disk.CorruptionException;
 import java.nio.file.Path;
 
-/// What is wrong with a log, in etcd's words, and where; the caller decides what that means.
+/// Describes an error in the WAL, with etcd's message, and its location. The caller decides how to handle it.
 final class BadLogException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -18,7 +18,9 @@ final class BadLogException extends Exception {
         this.offset = offset;
     }
 
-    /// @param form what to say, with `%s` where the reason goes
+    /// Converts this error to a [CorruptionException].
+    ///
+    /// @param form the message format, with `%s` for the reason
     CorruptionException corruption(String form) {
         return new CorruptionException(file, offset, form.formatted(what));
     }

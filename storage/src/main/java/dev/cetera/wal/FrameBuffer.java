@@ -10,17 +10,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// Records on their way to a segment, as frames:
+/// Encodes WAL records as frames, and buffers them until they are written to a segment:
 ///
 /// ```
-/// 8 bytes  little endian: bits 0..55 length L of the record, bits 56..63 = 0x80 | pad if there is padding, else 0
+/// 8 bytes  little-endian: bits 0..55 length L of the record, bits 56..63 = 0x80 | pad if there is padding, else 0
 /// L bytes  walpb.Record: 08 type 10 crc [1a length data]
-/// pad      zeros up to a multiple of 8, so that no length word lies across two sectors
+/// pad      zeros up to a multiple of 8, so that a length field never spans two sectors
 /// ```
 ///
-/// `crc` is the checksum over the data of all records so far, this one included. Confined.
+/// `crc` is the running checksum of the data of all records up to and including this one. Confined to one thread.
 final class FrameBuffer {
-    /// A record of this many bytes, its padding included, is refused by every reader.
+    /// Readers reject a record of this size or larger, including its padding.
     static final int MAX_RECORD_BYTES = 10 * 1024 * 1024;
 
     private static final int FRAME_OVERHEAD = 8 + 2 + 6 + 6 + 7;
@@ -29,16 +29,18 @@ final class FrameBuffer {
 
     private final RunningCrc crc;
     private final ProtoWriter head = new ProtoWriter(64);
-    /// Outside the heap, so that the disk takes it without another copy.
+    /// A direct buffer, so that writing it needs no further copy.
     private ByteBuffer buffer = allocate(INITIAL_BYTES);
 
-    /// @param seed the checksum over everything that the log holds already
+    /// Creates an empty buffer.
+    ///
+    /// @param seed the running checksum of the records already in the WAL
     FrameBuffer(int seed) {
         crc = new RunningCrc(seed);
     }
 
-    /// The records that every segment begins with: the checksum so far, who writes, and what raft must
-    /// remember.
+    /// Adds the records that start every segment: the running checksum, the metadata, and the hard state if there
+    /// is one.
     void segmentHead(byte[] metadata, HardState state) {
         frame(RecordType.CRC, 0, Entry.NO_DATA);
         head.clear();
@@ -69,7 +71,7 @@ final class FrameBuffer {
         frame(RecordType.SNAPSHOT, head.size(), Entry.NO_DATA);
     }
 
-    /// The checksum over all records so far.
+    /// Returns the running checksum of all records so far.
     int crc() {
         return crc.value();
     }
@@ -78,9 +80,9 @@ final class FrameBuffer {
         return buffer.position();
     }
 
-    /// Writes everything collected and begins anew.
+    /// Writes the buffered frames and clears the buffer.
     ///
-    /// @return bytes written
+    /// @return the number of bytes written
     int drainTo(DiskFile file, long position) throws IOException {
         buffer.flip();
         int size = buffer.remaining();
@@ -92,7 +94,7 @@ final class FrameBuffer {
         return size;
     }
 
-    /// A record whose data is what `head` holds, then `payload`; `dataLength` is the sum.
+    /// Adds a record whose data is the content of `head` followed by `payload`. `dataLength` is their total length.
     private void frame(int type, int dataLength, byte[] payload) {
         boolean hasData = type != RecordType.CRC;
         if (hasData) {
@@ -130,7 +132,7 @@ final class FrameBuffer {
         return ByteBuffer.allocateDirect(size).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /// As an unsigned number.
+    /// Returns the varint size of an unsigned value.
     private static int varintSize(int value) {
         return Math.max(1, (38 - Integer.numberOfLeadingZeros(value)) / 7);
     }

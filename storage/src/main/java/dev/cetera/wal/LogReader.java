@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Folds the records of a log into what a member starts from. Confined; used once.
+/// Replays WAL records into a member's initial state. Single-use and confined to one thread.
 final class LogReader {
     private final RecordReader records;
     private final Wal.SnapshotMark start;
@@ -26,9 +26,9 @@ final class LogReader {
         this.lastIndex = start.index();
     }
 
-    /// Reads everything.
+    /// Reads all records.
     ///
-    /// @return END or TORN
+    /// @return `END` or `TORN`
     RecordReader.Step readAll() throws IOException, BadLogException {
         while (true) {
             var step = records.next();
@@ -43,17 +43,17 @@ final class LogReader {
         }
     }
 
-    /// Whether the log holds the record of the start mark.
+    /// Returns whether the WAL has a record for the start snapshot.
     boolean startFound() {
         return startFound;
     }
 
-    /// Index of the last entry, or of a later snapshot; at least that of the start mark.
+    /// Returns the index of the last entry or of a later snapshot, and at least that of the start snapshot.
     long lastIndex() {
         return lastIndex;
     }
 
-    /// As it was written, unknown fields included.
+    /// Returns the raw metadata, including unknown fields.
     byte[] metadata() throws BadLogException {
         if (metadata == null) {
             throw records.bad("wal: no metadata found");
@@ -94,12 +94,12 @@ final class LogReader {
                 }
                 lastIndex = Math.max(lastIndex, mark.index());
             }
-            default -> {} // a checksum, which is the reader's
+            default -> {} // a CRC record, which RecordReader has verified
         }
     }
 
-    /// Terms only grow. An entry that is taken for a state has its own type, which is next to nothing, for a
-    /// term.
+    /// Replays a hard state. Terms never decrease. This check catches an entry whose record type was corrupted into
+    /// a hard state, because its entry type, which is at most 2, is then read as the term.
     private void state(HardState state) throws BadLogException {
         if (state.term() < hardState.term()) {
             throw records.bad("wal: term " + state.term() + " follows term " + hardState.term());
@@ -107,10 +107,12 @@ final class LogReader {
         hardState = state;
     }
 
-    /// An entry replaces those from its index on that were written before it: they lost against another
-    /// leader's. It is of no older term than the one that it follows. A record's checksum does not cover its
-    /// type, so a state may be taken for an entry; then one of them stands in a wrong place, or there is a
-    /// configuration change without content: a state's term passes for the type.
+    /// Replays an entry, which replaces earlier entries from its index on, as when a new leader overwrites them.
+    /// Its term must not be lower than that of its predecessor.
+    ///
+    /// The checksum does not cover the record type, so a corrupted hard state can be read as an entry, with its
+    /// term as the entry type. The result is an entry that is out of sequence or an empty configuration change, and
+    /// both are rejected.
     private void entry(Entry entry) throws BadLogException {
         if (entry.type() == EntryType.CONF_CHANGE && entry.data().length == 0) {
             throw records.bad("wal: entry " + entry.index() + " of term " + entry.term()

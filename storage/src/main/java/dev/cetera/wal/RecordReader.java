@@ -9,21 +9,21 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 
-/// Walks over the records of consecutive segments and checks the chain of checksums. See [FrameBuffer] for the
-/// form. Never needs more memory than one record that lies completely in the file. Confined.
+/// Reads the records of consecutive segments and verifies the checksum chain. See [FrameBuffer] for the format. A
+/// record is buffered only if it lies entirely within the file, which bounds memory use. Confined to one thread.
 final class RecordReader {
-    /// How a step ended.
+    /// The result of reading a record.
     enum Step {
         RECORD,
-        /// The last segment ends here, or nothing but reserved space follows.
+        /// The end of the last segment, or the start of its preallocated space.
         END,
-        /// A record that was not completely written: what etcd calls an unexpected EOF.
+        /// A partially written record, which etcd reports as an unexpected EOF.
         TORN
     }
 
     static final String TORN_TEXT = "unexpected EOF";
 
-    /// What a disk writes in one piece.
+    /// The unit that a disk writes atomically.
     private static final int SECTOR_BYTES = 512;
 
     private static final int CHUNK_BYTES = 256 << 10;
@@ -33,10 +33,10 @@ final class RecordReader {
     private int current;
     private long fileSize;
 
-    /// Where the next frame begins. Invariant: all before it in the current file is good.
+    /// The offset of the next frame. Invariant: all earlier records in the current file are valid.
     private long offset;
 
-    /// How many records of the current file lie before it.
+    /// The number of records before `offset` in the current file.
     private long recordsBefore;
 
     private ByteBuffer chunk = ByteBuffer.allocate(0);
@@ -47,6 +47,8 @@ final class RecordReader {
     private int dataAt;
     private int dataLength;
 
+    /// Creates a reader.
+    ///
     /// @param files consecutive segments, at least one
     RecordReader(List<DiskFile> files) throws IOException {
         this.files = files;
@@ -57,7 +59,7 @@ final class RecordReader {
         return type;
     }
 
-    /// The data of the current record; gone with the next [#next].
+    /// Returns a reader for the current record's data, which is valid until the next call to [#next].
     ProtoReader data(String message) {
         return new ProtoReader(message, chunk.array(), dataAt, dataLength);
     }
@@ -66,12 +68,12 @@ final class RecordReader {
         return Arrays.copyOfRange(chunk.array(), dataAt, dataAt + dataLength);
     }
 
-    /// Where the good part of the current file ends.
+    /// Returns the end offset of the last valid record in the current file.
     long offset() {
         return offset;
     }
 
-    /// The checksum over all records so far.
+    /// Returns the running checksum of all records so far.
     int crc() {
         return crc.value();
     }
@@ -121,7 +123,7 @@ final class RecordReader {
             throw bad(e.getMessage());
         }
         if (type == RecordType.CRC) {
-            // A reader that began in the middle has no checksum of its own yet and takes this one on trust.
+            // A reader that starts at a later segment has no running checksum yet, and adopts this one unverified.
             if (crc.value() != 0 && crc.value() != recordCrc) {
                 throw bad("wal: crc mismatch");
             }
@@ -143,9 +145,10 @@ final class RecordReader {
         return Step.RECORD;
     }
 
-    /// Whether the record may stand where it does. No checksum covers its type: a first record that passes for
-    /// another than it is would be found out only when the segments before it, which say where its checksum
-    /// begins, are gone; and without a snapshot's record the log would seem to begin too late.
+    /// Returns whether the record's type is valid at its position in the segment. The checksum does not cover the
+    /// type. Without this check, a corrupted type in the first record would go unnoticed until the earlier
+    /// segments, which supply the running checksum, are purged; and a lost snapshot record would make the WAL
+    /// appear to start too late.
     private boolean isInPlace() {
         return switch (type) {
             case RecordType.CRC -> recordsBefore == 0;
@@ -172,13 +175,13 @@ final class RecordReader {
                 default -> in.skip();
             }
         }
-        // An impossible number must not become a possible one by being cut to 32 bits.
+        // Do not let truncation to 32 bits turn an invalid type into a valid one.
         type = kind == (int) kind ? (int) kind : -1;
         recordCrc = (int) sum;
     }
 
-    /// Whether a bad record of the last segment is one of which a power loss kept only some sectors: then one
-    /// of the pieces that it has in each sector still holds the zeros of the reserved space.
+    /// Returns whether an invalid record in the last segment is a torn write. It is if its part in any one sector
+    /// is all zeros, which means that the sector still holds preallocated space.
     private boolean isTorn(int at, int body) {
         if (current != files.size() - 1) {
             return false;
@@ -199,7 +202,7 @@ final class RecordReader {
         return false;
     }
 
-    /// Brings bytes of the current file into `chunk`; false when the file turns out to be shorter.
+    /// Loads a range of the current file into `chunk`. Returns false if the file ends first.
     private boolean fetch(long from, int length) throws IOException {
         if (from >= chunkStart && from + length <= chunkStart + chunk.limit()) {
             return true;

@@ -1,11 +1,11 @@
 package dev.cetera.wal;
 
-/// The numbers of walpb's record types.
+/// The record types of walpb.
 final class RecordType {
     static final int METADATA = 1;
     static final int ENTRY = 2;
     static final int STATE = 3;
-    /// Carries the running checksum over from the segment before; has no data.
+    /// Carries the running checksum over from the previous segment. It has no data.
     static final int CRC = 4;
 
     static final int SNAPSHOT = 5;

@@ -2,13 +2,12 @@ package dev.cetera.wal;
 
 import java.util.zip.CRC32C;
 
-/// A CRC-32C that can go on from a stored value. Confined.
+/// A CRC-32C that can resume from a stored value. Confined to one thread.
 ///
-/// The JDK's [CRC32C] uses the processor's instructions but always begins at 0. Four bytes can bring it to any
-/// value, because each step of the register over a 32-bit word is one to one; so those four bytes are found,
-/// and fed first.
+/// The JDK's [CRC32C] is hardware-accelerated but always starts at 0. Processing a 32-bit word is a bijection on the
+/// register, so four bytes can bring it to any value. This class computes those bytes and feeds them in first.
 final class RunningCrc {
-    /// Castagnoli, bits reflected. Its top bit is set: that is what makes a step reversible.
+    /// The reflected Castagnoli polynomial. Its top bit is set, which makes each step reversible.
     private static final int POLYNOMIAL = 0x82F63B78;
 
     private final CRC32C crc = new CRC32C();

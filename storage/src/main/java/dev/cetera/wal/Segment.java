@@ -7,9 +7,9 @@ import dev.cetera.disk.OpenMode;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// A segment that is open and, when it is open for writing, locked.
+/// An open segment file. It is locked if it is open for writing.
 record Segment(SegmentName name, DiskFile file) {
-    /// Opens a file that no other process has open for writing.
+    /// Opens and locks a file. Fails if another process holds the lock.
     static DiskFile openLocked(Disk disk, Path path, OpenMode mode) throws IOException {
         var file = disk.open(path, mode);
         try {

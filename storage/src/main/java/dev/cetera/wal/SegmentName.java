@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The name of a segment file: its number, and the index that the first new entry in it has or would have.
+/// The name of a segment file: its sequence number and the raft index of its first new entry.
 record SegmentName(long sequence, long index) {
     static final String NOT_FOUND = "wal: file not found";
 
@@ -31,7 +31,7 @@ record SegmentName(long sequence, long index) {
         return new SegmentName(Long.parseUnsignedLong(match.group(1), 16), Long.parseUnsignedLong(match.group(2), 16));
     }
 
-    /// All segments of a directory, oldest first, at least one.
+    /// Returns all segments in a directory, oldest first. Fails if there are none.
     static List<SegmentName> all(Disk disk, Path dir, RepairLogger log) throws IOException {
         var segments = new ArrayList<SegmentName>();
         for (var name : disk.list(dir)) {
@@ -48,8 +48,8 @@ record SegmentName(long sequence, long index) {
         return segments;
     }
 
-    /// The segments to read for what follows `index`: from the last one named at or before it. Their numbers
-    /// must be consecutive; after number 0 anything may follow, as etcd has it.
+    /// Returns the segments needed to read the entries after `index`, starting with the last one whose index is at
+    /// most `index`. Their sequence numbers must be consecutive, except that any number may follow 0, as in etcd.
     static List<SegmentName> from(long index, List<SegmentName> all) throws IOException {
         int first = all.size() - 1;
         while (first >= 0 && Long.compareUnsigned(all.get(first).index, index) > 0) {

@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// The file that will be the next segment: empty, reserved, locked, named `0.tmp` or `1.tmp` in turn, so that
-/// a new one can be made while the one before has still to get its name. Guarded by `this`: one thread may
-/// make it, another take it.
+/// Prepares the next segment file, which is empty, preallocated and locked. Names alternate between `0.tmp` and
+/// `1.tmp`, so that a new file can be created before the previous one is renamed. Guarded by `this`: one thread may
+/// prepare the file and another may take it.
 final class SpareSegment implements Closeable {
     record Prepared(Path path, DiskFile file) {}
 
@@ -33,14 +33,14 @@ final class SpareSegment implements Closeable {
         }
     }
 
-    /// The prepared file, or one made now. From here on it is the caller's.
+    /// Returns the prepared file, or creates one if there is none. The caller takes ownership.
     synchronized Prepared take() throws IOException {
         var taken = prepared == null ? make() : prepared;
         prepared = null;
         return taken;
     }
 
-    /// Removes what nobody took.
+    /// Deletes the prepared file if it was not taken.
     @Override
     public synchronized void close() throws IOException {
         closed = true;
@@ -55,7 +55,7 @@ final class SpareSegment implements Closeable {
 
     private Prepared make() throws IOException {
         var path = dir.resolve(made % 2 + ".tmp");
-        // Left over from a crash, it may hold anything, and have any length.
+        // A crash may have left a file of this name, with arbitrary contents and length.
         var file = Segment.openLocked(disk, path, OpenMode.CREATE);
         try {
             file.truncate(0);

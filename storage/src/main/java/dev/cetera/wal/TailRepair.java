@@ -9,16 +9,16 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Cuts a record that was only half-written off the end of a log.
+/// Truncates a torn record at the end of the WAL.
 final class TailRepair {
     private static final int COPY_BYTES = 1 << 20;
 
     private TailRepair() {}
 
-    /// Looks at the last segment alone. If its end is torn, the file is copied to `NAME.broken` and cut after
-    /// its last good record; both are durable on return.
+    /// Repairs the last segment. If it ends in a torn record, copies it to `NAME.broken` and truncates it after the
+    /// last valid record. Both changes are durable on return.
     ///
-    /// @return false when what is wrong there is not a torn end
+    /// @return false if the segment has an error other than a torn write
     static boolean repair(Disk disk, Path dir, RepairLogger log) throws IOException {
         var path =
                 dir.resolve(SegmentName.all(disk, dir, (_, _) -> {}).getLast().toString());

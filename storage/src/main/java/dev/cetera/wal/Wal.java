@@ -13,36 +13,36 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The write-ahead log of one member, open for writing.
+/// A member's write-ahead log, open for writing.
 ///
-/// Confined to the thread that writes it, except [#prepareNext] and [#purge], which one other thread may call.
-/// After a failed write or sync nobody knows what is on the disk: every later call but [#close] is refused.
+/// Confined to the writing thread, except that one other thread may call [#prepareNext] and [#purge]. After a failed
+/// write or sync the on-disk state is unknown, so all later writes and syncs fail.
 public final class Wal implements Closeable {
-    /// Who wrote the log; the same in every segment.
+    /// The member and cluster that own the WAL. Every segment has the same metadata.
     public record Metadata(long nodeId, long clusterId) {}
 
-    /// A place in the log that a snapshot was made at.
+    /// The log position of a snapshot.
     public record SnapshotMark(long index, long term) {
-        /// Where a log that no snapshot precedes begins.
+        /// The position at which a WAL without a snapshot starts.
         public static final SnapshotMark NONE = new SnapshotMark(0, 0);
     }
 
-    /// What a log held after its start mark.
+    /// The contents of the WAL after the start snapshot.
     ///
-    /// @param entries of consecutive indexes, the first one after the start
+    /// @param entries consecutive entries, starting directly after the snapshot
     public record Replay(Metadata metadata, HardState hardState, List<Entry> entries) {
         public Replay {
             entries = List.copyOf(entries);
         }
     }
 
-    /// A log and what it held.
+    /// An opened WAL and its contents.
     public record Opened(Wal wal, Replay replay) {}
 
-    /// The most data that an entry may have: with the longest head it still makes a record that can be read back.
+    /// The maximum data size of an entry. Even with the longest header, its record stays within the readers' limit.
     public static final int MAX_ENTRY_BYTES = FrameBuffer.MAX_RECORD_BYTES - 64;
 
-    /// More than this is handed to the system before the batch is complete, so that memory stays bounded.
+    /// The buffer size above which a batch is written out early, to bound memory use.
     private static final int FLUSH_BYTES = 1 << 20;
 
     private final Disk disk;
@@ -52,16 +52,16 @@ public final class Wal implements Closeable {
     private final SpareSegment spare;
     private final FrameBuffer frames;
 
-    /// The segments that are open and locked, oldest first; the last one is written.
+    /// The open and locked segments, oldest first. Records are appended to the last one.
     private final ArrayDeque<Segment> held;
 
-    /// Number of the oldest held segment: purging stays below it.
+    /// The sequence number of the oldest locked segment. Only older segments are purged.
     private volatile long firstHeld;
 
-    /// Where the next byte goes in the last segment.
+    /// The write offset in the last segment.
     private long position;
 
-    /// Index of the last entry, or of a later snapshot.
+    /// The index of the last entry, or of a later snapshot.
     private long lastIndex;
 
     private HardState hardState;
@@ -69,7 +69,7 @@ public final class Wal implements Closeable {
     private long bytesWritten;
     private @Nullable Throwable failure;
 
-    /// What a log goes on from.
+    /// The state from which appending resumes.
     record Resume(byte[] metadata, HardState hardState, long lastIndex, int crc, long position) {}
 
     Wal(Disk disk, Path dir, WalOptions options, List<Segment> held, Resume from) {
@@ -92,56 +92,54 @@ public final class Wal implements Closeable {
         return WalDirectory.exists(disk, dir);
     }
 
-    /// Makes a new log with [WalOptions#DEFAULTS].
+    /// Creates a WAL with [WalOptions#DEFAULTS].
     ///
-    /// @throws IOException "file already exists" when there is one
+    /// @throws IOException "file already exists" if the directory has a WAL
     public static Wal create(Disk disk, Path dir, Metadata metadata) throws IOException {
         return create(disk, dir, metadata, WalOptions.DEFAULTS);
     }
 
-    /// Makes a new log, in one step as seen by a power loss: it is complete, or [#exists] is false. The
-    /// directory above must be durable.
+    /// Creates a WAL atomically: after a power loss, either it is complete or [#exists] returns false. The parent
+    /// directory must be durable.
     ///
-    /// @throws IOException "file already exists" when there is one
+    /// @throws IOException "file already exists" if the directory has a WAL
     public static Wal create(Disk disk, Path dir, Metadata metadata, WalOptions options) throws IOException {
         return WalDirectory.create(disk, dir, metadata, options);
     }
 
-    /// Opens a log with [WalOptions#DEFAULTS]; see the other form.
+    /// Opens a WAL with [WalOptions#DEFAULTS].
     public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log) throws IOException {
         return open(disk, dir, start, log, WalOptions.DEFAULTS);
     }
 
-    /// Opens a log for writing and reads all that follows `start`. A tail that a power loss left half-written
-    /// is cut off, once, after a copy of the file was made beside it (`.broken`). As in etcd, the log need not
-    /// hold the record of `start`.
+    /// Opens a WAL for writing and reads all records after `start`. A torn tail is repaired once: the segment is
+    /// copied to a `.broken` file and truncated. As in etcd, the WAL need not have a record for `start`.
     ///
-    /// @throws dev.cetera.disk.CorruptionException when it does not hold what it must
-    /// @throws IOException "open wal error: ..." when another process has it open, or no segment covers
-    ///     `start`
+    /// @throws dev.cetera.disk.CorruptionException if the WAL is corrupt
+    /// @throws IOException "open wal error: ..." if another process has it open, or no segment covers `start`
     public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options)
             throws IOException {
         return WalDirectory.open(disk, dir, start, log, options);
     }
 
-    /// Reads what follows `start` without writing or locking anything; a half-written tail is ignored. Not for
-    /// a directory that this process has open for writing: closing a file could drop its lock.
+    /// Reads the records after `start` without writing or locking, and ignores a torn tail. Must not be used on a
+    /// WAL that this process has open for writing, because closing a file could drop its lock.
     public static Replay read(Disk disk, Path dir, SnapshotMark start) throws IOException {
         return WalDirectory.read(disk, dir, start);
     }
 
-    /// The marks in all segments that the last recorded commit covers, in the order they were written, the
-    /// initial 0/0 among them. A snapshot file that matches none of them does not count. Not for a directory
-    /// that this process has open for writing.
+    /// Returns the snapshot records up to the last recorded commit index, in write order, including the initial
+    /// 0/0. A snapshot file is valid only if it matches one of them. Must not be used on a WAL that this process
+    /// has open for writing.
     public static List<SnapshotMark> validSnapshots(Disk disk, Path dir) throws IOException {
         return WalDirectory.validSnapshots(disk, dir);
     }
 
-    /// Appends entries, then the hard state if it says something new. Goes on in a new segment, and then
-    /// syncs, when the current one is full. Otherwise nothing is durable before [#sync], which may be left out
-    /// when only the commit index moved.
+    /// Appends the entries, followed by the hard state if it has changed. If the current segment is full, syncs it
+    /// and cuts a new one. Otherwise nothing is durable before [#sync], which may be skipped if only the commit
+    /// index changed.
     ///
-    /// @throws IllegalStateException when an entry leaves a gap after those before it
+    /// @throws IllegalStateException if an entry would leave a gap in the log
     public void append(HardState newState, List<Entry> entries) throws IOException {
         requireUsable();
         requireNoGap(entries);
@@ -172,7 +170,8 @@ public final class Wal implements Closeable {
         }
     }
 
-    /// A segment is made under another name than it has later; a person needs the one to be found on the disk.
+    /// Rewrites an I/O error to report the segment's current path instead of the temporary one under which it was
+    /// opened.
     private IOException named(IOException e) {
         var segment = held.getLast();
         if (!(e instanceof FileSystemException io)
@@ -186,8 +185,7 @@ public final class Wal implements Closeable {
         return named;
     }
 
-    /// Makes all that was appended durable: one write and one fdatasync, or nothing when there is nothing to
-    /// do.
+    /// Makes all appended records durable with one write and one fdatasync. Does nothing if they already are.
     public void sync() throws IOException {
         requireUsable();
         if (!unsynced) {
@@ -220,7 +218,7 @@ public final class Wal implements Closeable {
         }
     }
 
-    /// Records that the snapshot of this mark is on disk. Durable on return.
+    /// Appends a record for a snapshot that is already on disk. The record is durable on return.
     public void saveSnapshot(SnapshotMark mark) throws IOException {
         requireUsable();
         frames.mark(mark);
@@ -239,13 +237,14 @@ public final class Wal implements Closeable {
         sync();
     }
 
-    /// Goes on from a snapshot that came from another member and is on disk: records it, then that everything
-    /// up to it is committed. In this order, for a reader believes a snapshot's record only when a later state
-    /// covers it; and before any entry that follows, for without the snapshot there would be a gap. Entries
-    /// that were appended beyond the snapshot are void: they begin in a segment that a reader who starts from
-    /// the snapshot passes over. Durable on return.
+    /// Continues the WAL from a snapshot that was received from another member and is on disk. Appends the snapshot
+    /// record and then the hard state, because a reader accepts a snapshot record only if a later hard state
+    /// commits it. Both must precede the following entries, which would otherwise leave a gap.
     ///
-    /// @param state its commit index is that of the snapshot
+    /// If the WAL has entries beyond the snapshot, they are obsolete. A new segment is then cut, so that a reader
+    /// that starts at the snapshot skips them. Durable on return.
+    ///
+    /// @param state the hard state, whose commit index must be the snapshot's index
     public void goOnFrom(SnapshotMark mark, ConfState configuration, HardState state) throws IOException {
         requireUsable();
         if (state.commit() != mark.index()) {
@@ -271,8 +270,7 @@ public final class Wal implements Closeable {
         sync();
     }
 
-    /// Lets go of the segments that only a snapshot before `index` would need, so that [#purge] may delete
-    /// them.
+    /// Unlocks the segments that are not needed to replay from `index`, so that [#purge] can delete them.
     public void release(long index) throws IOException {
         int before = 0;
         for (var segment : held) {
@@ -281,14 +279,14 @@ public final class Wal implements Closeable {
             }
             before++;
         }
-        // The last one that begins before the index covers it, so it stays; as does the one being written.
+        // Keep the last segment that starts before the index, because it covers the index. The tail is always kept.
         for (int i = 0; i < before - 1; i++) {
             held.removeFirst().file().close();
         }
         firstHeld = held.getFirst().name().sequence();
     }
 
-    /// Deletes the oldest released segments until at most `max` segments are left; 0 keeps all. Stops at one
+    /// Deletes the oldest released segments until at most `max` segments remain; 0 keeps all. Stops at a segment
     /// that another process has locked.
     ///
     /// @return the names of the deleted files
@@ -299,7 +297,7 @@ public final class Wal implements Closeable {
         }
         var segments = SegmentName.all(disk, dir, (_, _) -> {});
         for (var segment : segments.subList(0, Math.max(0, segments.size() - max))) {
-            // Never open what this process holds: closing it again could drop the lock.
+            // Never open a segment that this process has locked: closing it again could drop the lock.
             if (segment.sequence() >= firstHeld || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
                 break;
             }
@@ -308,18 +306,18 @@ public final class Wal implements Closeable {
         return purged;
     }
 
-    /// Makes the file for the next segment, so that the next change of segments costs no allocation. Does
-    /// nothing when there is one. A failure here leaves the log as it was.
+    /// Preallocates the next segment file, so that the next cut does not have to. Does nothing if it already
+    /// exists. A failure does not affect the WAL.
     public void prepareNext() throws IOException {
         spare.prepare();
     }
 
-    /// Bytes handed to the disk since the log was opened.
+    /// Returns the number of bytes written since the WAL was opened.
     public long bytesWritten() {
         return bytesWritten;
     }
 
-    /// Makes everything durable and closes. After an earlier failure it only closes.
+    /// Syncs and closes the WAL. The sync is skipped after an earlier failure.
     @Override
     public void close() throws IOException {
         try (spare;
@@ -337,9 +335,9 @@ public final class Wal implements Closeable {
         WalDirectory.closeAll(files);
     }
 
-    /// Ends the current segment at its last record and begins the next one. At every moment the files on disk
-    /// read as the log up to here: the old segment is complete and durable before the new one has a name, and
-    /// the new one has its head before it has a name.
+    /// Truncates the current segment after its last record and starts a new one. The files form a valid WAL at
+    /// every point: the old segment and the new segment's header are both durable before the new segment is renamed
+    /// into place.
     private void cut() throws IOException {
         var full = held.getLast();
         flushIfOver(0);
@@ -372,7 +370,7 @@ public final class Wal implements Closeable {
         }
     }
 
-    /// A gap could be written, but never be read again.
+    /// Rejects entries that would leave a gap, because the WAL could not be replayed afterwards.
     private void requireNoGap(List<Entry> entries) {
         long last = lastIndex;
         for (var entry : entries) {

@@ -4,7 +4,7 @@ import dev.cetera.raftpb.MalformedException;
 import dev.cetera.raftpb.ProtoReader;
 import dev.cetera.raftpb.ProtoWriter;
 
-/// The log's own two records as the bytes of etcd 3.3's walpb, and back, by the rules of
+/// Encodes and decodes the metadata and snapshot records in etcd 3.3's walpb format, by the rules of
 /// [dev.cetera.raftpb.RaftCodec].
 final class WalCodec {
     private WalCodec() {}

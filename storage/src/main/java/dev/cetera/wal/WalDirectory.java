@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// How a log comes into being, is found again and is read: all that happens before there is a [Wal] to write.
+/// Creates, opens and reads WAL directories. Appending is left to [Wal].
 final class WalDirectory {
     private static final int REWRITE_BYTES = 1 << 20;
 
     private static final RepairLogger QUIET = (_, _) -> {};
 
-    /// The first segment while it is being written in an existing directory.
+    /// The temporary name of the first segment while it is created in an existing directory.
     private static final String UNFINISHED = "first.tmp";
 
     private WalDirectory() {}
@@ -32,7 +32,7 @@ final class WalDirectory {
         try {
             return disk.isDirectory(dir) && holdsLog(disk, dir);
         } catch (IOException e) {
-            // Not readable counts as not there; making the log will then fail, with the reason.
+            // Treat an unreadable directory as absent. Creating the WAL then fails and reports the cause.
             return false;
         }
     }
@@ -43,8 +43,9 @@ final class WalDirectory {
                 .anyMatch(name -> !name.equals(SegmentName.LOST_AND_FOUND) && !name.equals(UNFINISHED));
     }
 
-    /// Writes and syncs the first segment under a temporary name, then renames it. A directory that exists may be a
-    /// mount point or a link, so it is kept and the file is renamed. Otherwise the whole directory is, as in etcd.
+    /// Writes and syncs the first segment under a temporary name, then renames it. An existing directory may be a
+    /// mount point or a link, so it is kept and only the file is renamed. Otherwise a temporary directory is
+    /// renamed, as in etcd.
     static Wal create(Disk disk, Path dir, Wal.Metadata metadata, WalOptions options) throws IOException {
         boolean inPlace = disk.isDirectory(dir);
         var temporary = dir.resolveSibling(dir.getFileName() + ".tmp");
@@ -60,7 +61,7 @@ final class WalDirectory {
         var file = Segment.openLocked(disk, path, inPlace ? OpenMode.CREATE : OpenMode.CREATE_NEW);
         try {
             if (inPlace) {
-                // Another process may have finished its log before this one got the lock.
+                // Another process may have created its WAL before this one acquired the lock.
                 requireNoLog(disk, dir);
                 file.truncate(0);
             }
@@ -96,8 +97,8 @@ final class WalDirectory {
         }
     }
 
-    /// Makes the directory's own name durable. A parent that is not writable, as above a mount point in a read-only
-    /// container, did not get that name from this member and may refuse the sync.
+    /// Makes the directory's entry in its parent durable. A read-only parent, such as that of a mount point in a
+    /// container, is skipped: this member did not create the entry, and the sync may fail.
     private static void syncParent(Disk disk, Path dir) throws IOException {
         if (disk.isWritable(parent(dir))) {
             disk.syncDirectory(parent(dir));
@@ -115,7 +116,7 @@ final class WalDirectory {
             log.line(Level.INFO, "repaired WAL error (" + RecordReader.TORN_TEXT + ")");
             opened = openOnce(disk, dir, start, QUIET, options);
             if (opened == null) {
-                // It was not the last segment that is torn.
+                // The torn record is not in the last segment.
                 throw torn.corruption("read wal error (%s) and cannot be repaired");
             }
         }
@@ -168,21 +169,21 @@ final class WalDirectory {
         return List.copyOf(marks);
     }
 
-    /// Deletes a segment unless another process has it open for writing; false then.
+    /// Deletes a segment. Returns false instead if another process has locked it.
     static boolean deleteUnlocked(Disk disk, Path dir, SegmentName segment) throws IOException {
         var path = dir.resolve(segment.toString());
         try (var file = disk.open(path, OpenMode.WRITE)) {
             if (!file.tryLock(LockKind.RECORD)) {
                 return false;
             }
-            // The one deleted last is gone for good by then: a gap in the numbers must not appear.
+            // Make the previous deletion durable first, so that a crash cannot leave a gap in the sequence numbers.
             disk.syncDirectory(dir);
             disk.delete(path);
             return true;
         }
     }
 
-    /// One attempt to open for writing; null when the log has a torn end.
+    /// Tries once to open the WAL for writing. Returns null if it has a torn record.
     private static Wal.@Nullable Opened openOnce(
             Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options) throws IOException {
         var held = new ArrayList<Segment>();
@@ -197,14 +198,14 @@ final class WalDirectory {
             }
             var replay = contents.replay();
             clearTail(files.getLast(), records.offset());
-            // A process that was killed leaves what it wrote, but not synced. What was read is taken for durable from
-            // now on, so it must be. Where it was a failed sync that ended the process, the system may hold the bytes
-            // for written though they never reached the disk: only writing them again makes the next sync count.
+            // A killed process may have left unsynced records, and raft treats all replayed records as durable. Syncing
+            // alone is not enough: after a failed sync, the kernel may have marked pages clean that never reached the
+            // disk. They must be rewritten first.
             rewrite(files.getLast(), records.offset());
             files.getLast().sync();
             disk.syncDirectory(dir);
             if (replay.hardState().equals(HardState.NONE) && replay.entries().isEmpty()) {
-                // The kill may have come before the log's own name was durable; nothing was appended before that.
+                // The WAL is empty, so the process may have been killed before it synced the parent directory.
                 syncParent(disk, dir);
             }
             var resume = new Wal.Resume(
@@ -231,9 +232,8 @@ final class WalDirectory {
         }
     }
 
-    /// Behind the last good record there may be pieces of records that were never synced. New records would be
-    /// written over some of them and not over others, so they are removed, durably, before anything is
-    /// appended.
+    /// Zeroes the segment after the last valid record, where fragments of unsynced records may remain. New records
+    /// would overwrite only some of them, so they must be durably removed before anything is appended.
     private static void clearTail(DiskFile file, long end) throws IOException {
         long size = file.size();
         if (size > end) {

@@ -1,9 +1,9 @@
 package dev.cetera.wal;
 
-/// The settings of a log.
+/// The settings of a WAL.
 ///
-/// @param segmentBytes a segment is closed by the first append that finds this much written in it; also how
-///                     much is reserved on disk for a new one
+/// @param segmentBytes the size preallocated for a segment; the first append that finds this much written cuts a new
+///     one
 public record WalOptions(long segmentBytes) {
     public static final WalOptions DEFAULTS = new WalOptions(64_000_000);
 
