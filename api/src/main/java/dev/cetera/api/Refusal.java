@@ -102,17 +102,17 @@ public enum Refusal {
 
     CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
 
-    /// A login of a user that has no password, or a password hash that is not Base64. Since etcd 3.5.
+    /// A login attempt by a user without a password, or a password hash that is not Base64. Since etcd 3.5.
     NO_PASSWORD_USER(Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
     /// A new password that bcrypt would truncate. Since etcd 3.4.
     PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
-    /// Specific to Cetera: etcd proposes the alarm, and 3.5 members crash at it.
+    /// Specific to Cetera: etcd proposes the alarm, which crashes 3.5 members.
     UNKNOWN_ALARM_TYPE(Code.INVALID_ARGUMENT, "etcdserver: unknown alarm type"),
 
     /// The form of [#OLD_AUTH_REVISION] since etcd 3.4.
     AUTH_STORE_REVISION_OLD(Code.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
 
-    /// A login at a member whose JWT configuration has no private key.
+    /// A login attempt on a member whose JWT configuration has no private key.
     VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
 
     /// The target of a downgrade is not a version.
@@ -121,17 +121,17 @@ public enum Refusal {
     INVALID_DOWNGRADE_TARGET(Code.INVALID_ARGUMENT, "etcdserver: invalid downgrade target version"),
     DOWNGRADE_IN_PROGRESS(Code.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
     NO_INFLIGHT_DOWNGRADE(Code.FAILED_PRECONDITION, "etcdserver: no inflight downgrade job"),
-    /// Cetera's own: etcd 3.5 accepts the request, and its members then cannot restart.
+    /// Specific to Cetera: etcd 3.5 accepts the request, and its members then cannot restart.
     DOWNGRADE_NEEDS_NEWER_CLUSTER(
             Code.FAILED_PRECONDITION, "etcdserver: the Downgrade call needs cluster version 3.6 or higher"),
 
     /// A learner does not serve the call. From etcd 3.6 on it is sent as `FAILED_PRECONDITION`.
     NOT_SUPPORTED_FOR_LEARNER(Code.UNAVAILABLE, "etcdserver: rpc not supported for learner"),
 
-    /// Cetera's own: the target of a change of release is not one that the member can present.
+    /// Specific to Cetera: the target of a release change is not a release that the member can present.
     UNKNOWN_RELEASE(Code.INVALID_ARGUMENT, "etcdserver: unknown release"),
 
-    /// Cetera's own: the member's state differs from that of the majority. Clients should use another member.
+    /// Specific to Cetera: the member's state differs from that of the majority. Clients should use another member.
     DIVERGED(Code.UNAVAILABLE, "etcdserver: member has diverged from the cluster");
 
     private final Code code;

@@ -16,17 +16,17 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether a certificate chains to a trusted CA, with the verdict of Go's `crypto/x509`.
+/// Verifies that a certificate chains to a trusted CA, with the same result as Go's `crypto/x509`.
 ///
-/// The JDK validates each signature, and certificate policies ([Pkix]). This class adds what Go does differently:
+/// The JDK validates signatures and certificate policies ([Pkix]). This class adds the rules in which Go differs:
 ///
 /// - An issuer is found by its subject and signature alone, and every candidate is tried.
-/// - The validity, path length, name constraints and extended key usage of the trusted CA count like any other's.
+/// - The validity, path length, name constraints and extended key usage of the trusted CA are checked too.
 /// - The key usage of the leaf and Netscape's extensions are ignored.
 ///
 /// Immutable.
 public final class CertificateVerifier {
-    /// Go's bound on the work that a remote side can cause.
+    /// Go's limit on signature checks, which bounds the work that a peer can cause.
     private static final int MAX_SIGNATURE_CHECKS = 100;
 
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
@@ -36,7 +36,7 @@ public final class CertificateVerifier {
     private static final String POLICY_CONSTRAINTS = "2.5.29.36";
     private static final int KEY_CERT_SIGN = 5;
 
-    /// The extensions that may always be critical.
+    /// The extensions that are always accepted as critical.
     private static final Set<String> UNDERSTOOD = Set.of(
             "2.5.29.15", // key usage
             "2.5.29.19", // basic constraints
@@ -98,7 +98,7 @@ public final class CertificateVerifier {
         new Search(presented, SERVER_AUTH, byCommonName).run();
     }
 
-    /// Checks what holds for a certificate at any position in a chain.
+    /// Checks the critical extensions and the validity period, which apply at every position in a chain.
     private static void checkCertificate(X509Certificate certificate) throws VerificationException {
         for (var oid : Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
             boolean understood = switch (oid) {
@@ -156,15 +156,15 @@ public final class CertificateVerifier {
         private final String usage;
         private final boolean byCommonName;
 
-        /// From the leaf upwards.
+        /// The chain built so far, starting with the leaf.
         private final List<X509Certificate> chain = new ArrayList<>();
 
         private int signatureChecks;
 
-        /// Why the last CA that had really signed a certificate of the chain was rejected.
+        /// The error for the last rejected CA whose signature was valid.
         private @Nullable VerificationException rejection;
 
-        /// Why the first CA with the right subject was not the issuer.
+        /// The reason why the first CA with a matching subject was not the issuer.
         private String hint = "";
 
         Search(List<X509Certificate> presented, String usage, boolean byCommonName) {

@@ -22,7 +22,7 @@ final class Der {
 
     final int tag;
 
-    /// Must not be modified.
+    /// The content octets, which must not be modified.
     final byte[] content;
 
     private Der(int tag, byte[] content) {

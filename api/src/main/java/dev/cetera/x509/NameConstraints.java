@@ -104,7 +104,7 @@ final class NameConstraints {
                 || domain.endsWith(suffix.startsWith(".") ? suffix : "." + suffix);
     }
 
-    /// A wildcard is excluded if one of the hosts that it stands for is.
+    /// Returns whether a wildcard name matches the host of an excluded constraint.
     private static boolean wildcardCovers(String domain, Der constraint) {
         if (!domain.startsWith("*")) {
             return false;
@@ -118,6 +118,8 @@ final class NameConstraints {
         return dot < 0 ? "" : domain.substring(dot);
     }
 
+    /// Returns whether an address is in a network.
+    ///
     /// @param network an address followed by its mask
     private static boolean isInNetwork(byte[] address, byte[] network) {
         if (network.length != 2 * address.length) {

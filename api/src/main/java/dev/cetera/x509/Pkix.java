@@ -74,7 +74,7 @@ final class Pkix {
                 && pss.getSaltLength() == MessageDigest.getInstance(digest).getDigestLength();
     }
 
-    /// Go accepts this extension even if it is critical, and fetches no CRL.
+    /// Accepts the CRL distribution points extension even if it is critical, without fetching a CRL, as Go does.
     private static final class IgnoreDistributionPoints extends PKIXCertPathChecker {
         @Override
         public void init(boolean forward) {}

@@ -2,9 +2,9 @@ package dev.cetera.x509;
 
 import java.security.cert.CertificateException;
 
-/// The reason why a certificate is rejected. The message begins as Go's does for the same reason.
+/// Signals that a certificate was rejected. The message has the same prefix as Go's error for that case.
 public final class VerificationException extends CertificateException {
-    /// Begins the message if no trusted CA has issued the certificate.
+    /// The message prefix for a certificate that no trusted CA has issued.
     public static final String UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority";
 
     private static final long serialVersionUID = 1;

@@ -51,7 +51,7 @@ public final class GoBase64 {
         return Arrays.copyOf(out, length);
     }
 
-    /// Checks the text from its first padding on.
+    /// Validates the padding and the text that follows it.
     private static void end(String text, int padding, int digits) {
         if (digits < 2) {
             throw illegal(padding);

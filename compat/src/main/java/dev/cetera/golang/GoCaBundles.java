@@ -3,7 +3,7 @@ package dev.cetera.golang;
 import java.util.List;
 import java.util.Map;
 
-/// Names the files in which Go programs look for the system's trusted CAs. Stateless.
+/// Lists the files in which Go programs look for the system's trusted CAs. Stateless.
 public final class GoCaBundles {
     private static final List<String> BUNDLES = List.of(
             "/etc/ssl/certs/ca-certificates.crt",

@@ -21,12 +21,12 @@ public final class GoDuration {
 
     private GoDuration() {}
 
-    /// `Duration.String`.
+    /// Formats a duration like Go's `Duration.String`.
     public static String text(Duration duration) {
         return text(duration.toNanos());
     }
 
-    /// `Duration.String`.
+    /// Formats nanoseconds like Go's `Duration.String`.
     public static String text(long nanos) {
         if (nanos < 0) {
             return nanos == Long.MIN_VALUE ? "-2562047h47m16.854775808s" : "-" + text(-nanos);
@@ -57,12 +57,12 @@ public final class GoDuration {
         return nanos / unit + "." + digits;
     }
 
-    /// `time.ParseDuration`.
+    /// Parses a duration like Go's `time.ParseDuration`.
     public static Duration parse(String text) {
         return Duration.ofNanos(parseNanos(text));
     }
 
-    /// `time.ParseDuration`: returns the nanoseconds of `1h30m`, `10.5s`, `-1ms` or `0`.
+    /// Like [#parse], but returns nanoseconds. Accepts text such as `1h30m`, `10.5s`, `-1ms` or `0`.
     public static long parseNanos(String text) {
         int at = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
         if (text.substring(at).equals("0")) {
@@ -98,7 +98,8 @@ public final class GoDuration {
         return text.startsWith("-") ? -total : total;
     }
 
-    /// Rounds down. Whole numbers avoid [BigDecimal], whose initialization would add 25 ms to every start.
+    /// Returns `number * nanos`, rounded down. Whole numbers avoid [BigDecimal], whose initialization would add 25
+    /// ms to startup.
     private static long times(String number, long nanos) {
         if (!number.contains(".")) {
             return Math.multiplyExact(Long.parseLong(number), nanos);

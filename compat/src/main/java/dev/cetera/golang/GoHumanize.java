@@ -9,7 +9,7 @@ public final class GoHumanize {
 
     private GoHumanize() {}
 
-    /// `humanize.Bytes`, in powers of 1000: `20 kB`, `2.1 MB`.
+    /// Formats a size like `humanize.Bytes`, in powers of 1000: `20 kB`, `2.1 MB`.
     public static String bytes(long bytes) {
         if (bytes < 10) {
             return bytes + " B";

@@ -9,12 +9,12 @@ public final class GoJson {
 
     private GoJson() {}
 
-    /// Returns a string with its quotes.
+    /// Returns the text as a quoted JSON string.
     public static String quote(String text) {
         return quote(new StringBuilder(text.length() + 2), text).toString();
     }
 
-    /// Appends a string with its quotes.
+    /// Appends the text as a quoted JSON string.
     public static StringBuilder quote(StringBuilder out, String text) {
         return escape(out.append('"'), text).append('"');
     }
@@ -29,7 +29,7 @@ public final class GoJson {
         return length;
     }
 
-    /// Appends a string without quotes.
+    /// Appends the escaped text without quotes.
     public static StringBuilder escape(StringBuilder out, String text) {
         int plain = 0;
         for (int i = 0; i < text.length(); i++) {

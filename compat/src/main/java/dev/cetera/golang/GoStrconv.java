@@ -20,7 +20,7 @@ public final class GoStrconv {
         }
     }
 
-    /// `strconv.ParseBool`.
+    /// Parses a boolean like `strconv.ParseBool`.
     public static boolean parseBool(String text) {
         return switch (text) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;
@@ -29,19 +29,19 @@ public final class GoStrconv {
         };
     }
 
-    /// `strconv.ParseInt` for 64 bits, without underscores.
+    /// Parses a 64-bit integer like `strconv.ParseInt`, without underscores.
     ///
     /// @param radix 0 selects the base by prefix: 16 (`0x`), 8 (`0`, `0o`), 2 (`0b`), otherwise 10
     public static long parseInt(String text, int radix) {
         return signed(text, radix, false);
     }
 
-    /// `strconv.ParseUint` for 64 bits, without underscores. The radix is as for [#parseInt].
+    /// Parses a 64-bit integer like `strconv.ParseUint`, without underscores. The radix is as for [#parseInt].
     public static long parseUint(String text, int radix) {
         return magnitude("ParseUint", text, text, radix, false);
     }
 
-    /// [#parseInt] with radix 0 that also accepts single underscores after a base prefix and between digits.
+    /// Like [#parseInt] with radix 0, but also accepts single underscores after a base prefix and between digits.
     public static long parseIntLiteral(String text) {
         return signed(text, 0, true);
     }
@@ -96,12 +96,12 @@ public final class GoStrconv {
         return "strconv." + function + ": parsing " + quote(text) + ": " + reason;
     }
 
-    /// `strconv.Quote`, or `%q`. The text may hold raw bytes as described in [RawText].
+    /// Quotes text like `strconv.Quote` and `%q`. The text may hold raw bytes as described in [RawText].
     public static String quote(String text) {
         return quote(RawText.bytes(text));
     }
 
-    /// `strconv.Quote`, or `%q`. Bytes that are not valid UTF-8 become `\x` escapes.
+    /// Quotes bytes like `strconv.Quote` and `%q`. Bytes that are not valid UTF-8 become `\x` escapes.
     public static String quote(ByteString bytes) {
         var out = new StringBuilder("\"");
         int at = 0;

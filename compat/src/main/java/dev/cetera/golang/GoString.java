@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 
 /// Represents Go strings, which may hold any bytes, for user names, role names and passwords.
 ///
-/// An etcd member writes such strings to the log as it received them. One that is not valid UTF-8 becomes a lone
+/// An etcd member writes such strings to the raft log unvalidated. One that is not valid UTF-8 is represented as a lone
 /// surrogate followed by one character per byte. It thus names the same user on all members, and no client can send it
 /// to this member to authenticate as that user. Stateless.
 public final class GoString {
@@ -39,7 +39,7 @@ public final class GoString {
     /// Parses a message whose strings may be invalid UTF-8, except those inside repeated messages.
     ///
     /// @param message an empty builder
-    /// @param data    nested no deeper than the stack allows
+    /// @param data the encoded message; its nesting depth is not limited here, so it must not overflow the stack
     public static <B extends Message.Builder> B read(B message, ByteString data) throws InvalidProtocolBufferException {
         var fields = UnknownFieldSet.parseFrom(data);
         var others = fields.toBuilder();

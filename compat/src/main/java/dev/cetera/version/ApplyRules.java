@@ -8,7 +8,7 @@ package dev.cetera.version;
 public interface ApplyRules {
     boolean has(Feature feature);
 
-    /// The rules of one release.
+    /// Returns the rules of one release.
     static ApplyRules of(Version release) {
         return feature -> feature.in(release);
     }

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// of an entry depends on the release that applies it, which [ApplyRules] supplies.
 @SuppressWarnings("ImmutableEnumChecker") // the predicates capture only versions
 public enum Feature {
-    // ---- by cluster version ----
+    // By cluster version
 
     /// Nested transactions, and comparisons of ranges and leases. etcd 3.2 would apply a different transaction.
     NESTED_TXN(since("3.3.0")),
 
-    /// The CORRUPT alarm. etcd 3.2 would go on writing while the other members stop.
+    /// The CORRUPT alarm. etcd 3.2 would keep writing while the other members stop.
     CORRUPT_ALARM(since("3.3.0")),
 
     /// Non-voting members.
@@ -25,7 +25,7 @@ public enum Feature {
     /// Only NOSPACE and CORRUPT are proposed as alarms. etcd 3.4 stores other types, which crash 3.5.
     ALARM_TYPE_CHECK(since("3.4.0")),
 
-    /// Lease checkpoints are proposed and used. etcd 3.3 crashes at the entry.
+    /// Lease checkpoints are proposed and used. etcd 3.3 crashes on such an entry.
     LEASE_CHECKPOINTS(since("3.4.0")),
 
     /// Lease checkpoints are stored in the backend even without the gate `LeaseCheckpointPersist`.
@@ -41,8 +41,8 @@ public enum Feature {
     /// A compaction hashes the revisions that it covers, and HashKV at its revision returns that hash.
     COMPACTION_HASHES(since("3.5.0")),
 
-    /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the log
-    /// leaves them alone. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
+    /// The member buckets of the backend are rewritten from the v2 store where they differ, and replaying the WAL
+    /// does not change them. etcd leaves stale rows there, which become peers in 3.6 and voters in 3.7.
     MEMBER_BUCKET_REPAIR(since("3.4.0")),
 
     /// The backend's meta bucket has the keys `term` and `confState`.
@@ -55,8 +55,8 @@ public enum Feature {
     /// The backend, and not the v2 store, is the source of truth for members and cluster version.
     BACKEND_MEMBERSHIP(since("3.6.0")),
 
-    /// Member attributes and the cluster version are proposed as v3 requests alone. etcd 3.4 crashes at those, and 3.7
-    /// at their v2 forms, so at lower versions one entry carries both.
+    /// Member attributes and the cluster version are proposed only as v3 requests. etcd 3.4 crashes on those, and
+    /// 3.7 on their v2 forms, so at lower versions one entry carries both.
     V3_MEMBERSHIP_ENTRIES(since("3.6.0")),
 
     /// The backend's meta bucket has the key `storageVersion`, which stops etcd 3.4 from starting.
@@ -65,7 +65,7 @@ public enum Feature {
     /// A downgrade can be enabled. At 3.5, etcd members cannot restart while one is enabled.
     DOWNGRADE(since("3.6.0")),
 
-    // ---- by the release that applies an entry ----
+    // By the release that applies an entry
 
     /// Permissions on the keys of a lease are not checked. An etcd 3.2 leader expires leases without a user name, so a
     /// member that checked them would keep keys that the others delete.
@@ -98,20 +98,20 @@ public enum Feature {
     /// A hashed password is accepted. An entry with neither a password nor a hash stores no hash.
     HASHED_PASSWORDS(since("3.5.0")),
 
-    /// Puts in nested transactions count towards the quota and are rejected under NOSPACE.
+    /// Puts in nested transactions count toward the quota and are rejected under NOSPACE.
     COUNTS_NESTED_PUTS(since("3.5.33", "3.6.14", "3.7.1")),
 
     /// Activating the alarm NONE has no effect.
     NONE_ALARM_IGNORED(since("3.5.0")),
 
-    /// A member update takes the learner mark from its context, so one without the mark clears it. Later releases keep
-    /// the mark. Members that disagreed about it would disagree about the next promotion.
+    /// A member update takes the learner flag from its context, so an update without the flag clears it. Later
+    /// releases keep the flag. Members that disagreed about it would disagree about the next promotion.
     UPDATE_REPLACES_LEARNER_MARK(since("3.4.0").and(since("3.5.31", "3.6.12").negate())),
 
-    /// `--max-learners` applies; before, the limit is one.
+    /// `--max-learners` applies. Earlier releases allow one learner.
     CONFIGURABLE_LEARNER_LIMIT(since("3.6.0")),
 
-    // ---- by the presented release ----
+    // By the presented release
 
     /// `--cors` defaults to `*`.
     ANY_ORIGIN_BY_DEFAULT(since("3.4.0")),
@@ -134,7 +134,7 @@ public enum Feature {
     /// Failures of the peer transport, such as a peer that stops, are logged as warnings instead of errors.
     PEER_FAILURES_ARE_WARNINGS(since("3.5.0")),
 
-    /// The log says `saved snapshot to disk` instead of `saved snapshot`.
+    /// The server log has `saved snapshot to disk` instead of `saved snapshot`.
     SAVED_TO_DISK_MESSAGE(since("3.6.0")),
 
     /// A learner rejects calls with the status code FailedPrecondition instead of Unavailable.
@@ -170,7 +170,7 @@ public enum Feature {
     /// Alarm responses have a header.
     ALARM_HEADER(since("3.5.0")),
 
-    /// RoleGet shows one permission for all keys as that of the role root.
+    /// RoleGet reports a single permission on all keys for the root role.
     ROOT_ROLE_PERMISSION(since("3.6.0")),
 
     /// The v2 API is served with `--enable-v2`.
@@ -191,7 +191,7 @@ public enum Feature {
     /// The gateway has the errors and the lenient parsing of grpc-gateway v2.
     GATEWAY_V2_RUNTIME(since("3.6.0")),
 
-    /// `/health` has the field `reason`, and waits for a read as long as any other request does.
+    /// `/health` has the field `reason`, and its read uses the normal request timeout.
     HEALTH_REASON(since("3.4.0")),
 
     /// `/readyz` fails on a learner.
@@ -200,7 +200,7 @@ public enum Feature {
     /// A listener with a trusted CA requires client certificates even without `--client-cert-auth`.
     TRUSTED_CA_REQUIRES_CERTS(since("3.4.0")),
 
-    /// By default, a member that finds the cluster of its discovery URL full becomes a v2 proxy.
+    /// By default, a member becomes a v2 proxy if the cluster at its discovery URL is already full.
     V2_PROXY_FALLBACK(before("3.6.0")),
 
     /// HashKV responses name the revision that was hashed.
@@ -209,12 +209,12 @@ public enum Feature {
     /// `/version` and Status report the storage version, and Status the quota and the downgrade.
     STORAGE_STATUS(since("3.6.0")),
 
-    // ---- by the output release of ceteractl ----
+    // By the output release of ceteractl
 
     /// `member list` shows whether a member is a learner, and `endpoint status` also its applied index and errors.
     CTL_LEARNER_COLUMNS(since("3.4.0")),
 
-    /// Errors about arguments end without a period, and `get` has a new one.
+    /// Argument errors end without a period, and `get` has an additional one.
     CTL_REVISED_USAGE_ERRORS(since("3.4.0")),
 
     /// `endpoint health` prints healthy endpoints to standard output.
@@ -261,9 +261,9 @@ public enum Feature {
     /// Tables are drawn with box-drawing characters.
     CTL_BOX_TABLES(since("3.7.0")),
 
-    // ---- by the release of a peer ----
+    // By the release of a peer
 
-    /// The peer protocol that this program speaks.
+    /// Supports the peer protocol that Cetera uses.
     PEER_PROTOCOL(since("3.0.0")),
 
     /// The `message` and `msgappv2` streams.
@@ -275,16 +275,16 @@ public enum Feature {
     /// Can apply the v2 forms of member attributes and the cluster version.
     READS_V2_ENTRIES(before("3.7.0")),
 
-    /// Crashes at any other v2 request.
+    /// Crashes on any other v2 request.
     CRASHES_AT_V2_REQUESTS(since("3.6.0")),
 
-    /// Crashes at an alarm of an unknown type.
+    /// Crashes on an alarm of an unknown type.
     CRASHES_AT_UNKNOWN_ALARM(since("3.5.0")),
 
     /// Leases with a negative ID, or the largest one, survive a restart.
     ALL_LEASE_IDS_RESTORED(since("3.4.20", "3.5.3")),
 
-    /// A simple token ends with the index before its entry, and not with the entry's own.
+    /// A simple token's suffix is the index before its entry, instead of the entry's own index.
     TOKEN_NAMES_PREVIOUS_INDEX(since("3.5.3")),
 
     /// Does not crash when the password of a user without `options` is changed.
@@ -300,13 +300,13 @@ public enum Feature {
     /// Acknowledges a write only once it is in the WAL, even as the only member.
     DURABLE_SINGLE_MEMBER(since("3.4.21", "3.5.5")),
 
-    /// A defragmentation never continues the temporary file of an interrupted one.
+    /// A defragmentation never reuses the temporary file of an interrupted one.
     IGNORES_OLD_DEFRAG_FILE(since("3.3.19", "3.4.4")),
 
     /// A defragmentation stores the consistent index with the changes that it commits.
     DEFRAG_KEEPS_CONSISTENT_INDEX(before("3.5.0").or(since("3.5.6"))),
 
-    /// A defragmentation cannot overwrite a snapshot that is installed meanwhile.
+    /// A defragmentation cannot overwrite a snapshot that is installed concurrently.
     DEFRAG_EXCLUDES_SNAPSHOT(since("3.4.38", "3.5.23", "3.6.5")),
 
     /// Stores the consistent index with a change of users or roles.
@@ -315,7 +315,7 @@ public enum Feature {
     /// The revision after a restart is at least that of a scheduled compaction.
     KEEPS_COMPACTED_REVISION(since("3.4.32", "3.5.14")),
 
-    /// The promotion of a learner reaches the member's row in the backend.
+    /// The promotion of a learner is stored in the backend.
     STORES_PROMOTIONS(before("3.5.1").or(since("3.5.20"))),
 
     /// The HashKV call.
@@ -337,13 +337,15 @@ public enum Feature {
         this.versions = versions;
     }
 
-    /// Whether a version has this feature. An unknown version, such as that of a new cluster, has none.
+    /// Returns whether a version has this feature. An unknown version, such as that of a new cluster, has none.
     public boolean in(@Nullable Version version) {
         return version != null && versions.test(version);
     }
 
-    /// @param firstReleases the first patch release of each minor line that has the feature, in ascending order; lines
-    ///     after the last one have it from their first release
+    /// Returns a predicate for the versions that have a feature.
+    ///
+    /// @param firstReleases the first patch release of each minor version that has the feature, in ascending order;
+    ///     minor versions after the last one have it from their first release
     private static Predicate<Version> since(String... firstReleases) {
         var firsts = Arrays.stream(firstReleases).map(Feature::version).toList();
         var last = firsts.get(firsts.size() - 1);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// The patch releases of Go etcd with known bugs that lose data or make members diverge, and that a later patch of the
 /// same minor version fixes.
 public final class PatchBugs {
-    /// What a release without the feature does.
+    /// The bug that a release has if it lacks the feature.
     private static final List<Map.Entry<Feature, String>> WITHOUT = List.of(
             Map.entry(Feature.ATOMIC_CONSISTENT_INDEX, "can lose an applied entry in a crash"),
             Map.entry(Feature.DURABLE_SINGLE_MEMBER, "can lose an acknowledged write as the only member"),
@@ -29,7 +29,7 @@ public final class PatchBugs {
 
     private PatchBugs() {}
 
-    /// Describes the bugs of a release. There are none for the releases that this program presents.
+    /// Describes the bugs of a release. The releases that Cetera presents have none.
     public static List<String> of(Version release) {
         var last = Releases.named(release.shortText());
         return WITHOUT.stream()
@@ -38,7 +38,8 @@ public final class PatchBugs {
                 .toList();
     }
 
-    /// Returns the patch release that a member should run before it is upgraded to `target`; null if its own will do.
+    /// Returns the patch release that a member should run before it is upgraded to `target`, or null if its current
+    /// release is sufficient.
     public static @Nullable Version neededBeforeUpgrade(Version release, Version target) {
         return UPGRADE_FROM.stream()
                 .filter(needed -> needed.withoutPatch().equals(release.withoutPatch()) && release.isBefore(needed))

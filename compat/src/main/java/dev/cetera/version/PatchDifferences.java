@@ -6,9 +6,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The known ways in which a patch release of etcd applies entries differently from the last patch release of the
-/// cluster version, whose rules this program follows.
+/// cluster version, whose rules Cetera follows.
 public final class PatchDifferences {
-    /// What a release without the feature does.
+    /// The behavior of a release that lacks the feature.
     private static final List<Map.Entry<Feature, String>> WITHOUT = List.of(
             Map.entry(Feature.CHECKS_NESTED_TXN, "does not check permissions in nested transactions"),
             Map.entry(

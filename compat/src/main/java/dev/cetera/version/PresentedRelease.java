@@ -5,8 +5,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The release that one member presents at the moment. It decides what the member reports, and its defaults and
-/// formats; it never decides how a log entry is applied. Thread-safe; one thread at a time sets it.
+/// The release that a member currently presents. It determines the reported version, defaults and formats, but never
+/// how a log entry is applied. Thread-safe; only one thread at a time may set it.
 public final class PresentedRelease implements Supplier<Version> {
     private final List<Consumer<Version>> listeners = new CopyOnWriteArrayList<>();
     private volatile Version release;

@@ -6,10 +6,10 @@ import java.util.Properties;
 
 /// Identifies this build of Cetera, as opposed to the etcd release that it presents. Stateless.
 public final class Product {
-    /// The variable in which a package's launcher passes the name that it was called by, such as `etcdctl`.
+    /// The environment variable in which a package's launcher passes the name it was invoked as, such as `etcdctl`.
     public static final String PROGRAM_VARIABLE = "CETERA_PROGRAM";
 
-    /// Maven writes it into every jar.
+    /// The resource that Maven writes into every jar.
     private static final String BUILD_PROPERTIES = "/META-INF/maven/dev.cetera/cetera-compat/pom.properties";
 
     private Product() {}

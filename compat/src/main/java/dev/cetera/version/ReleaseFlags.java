@@ -3,7 +3,7 @@ package dev.cetera.version;
 import java.util.List;
 
 /// The server flags that only some releases of Go etcd accept, as of the last patch of each minor version. Go etcd
-/// exits at a flag that it lacks; this program accepts them all.
+/// exits on an unknown flag; Cetera accepts them all.
 public final class ReleaseFlags {
     /// Flags that exist from the minor version `first` to `last` of etcd 3.
     private record Row(int first, int last, String names) {
@@ -59,9 +59,9 @@ public final class ReleaseFlags {
 
     private ReleaseFlags() {}
 
-    /// Whether a release is known to lack a flag.
+    /// Returns whether a release is known to lack a flag.
     ///
-    /// @param flag the name, without dashes in front
+    /// @param flag the name, without leading dashes
     public static boolean lacks(Version release, String flag) {
         return ROWS.stream()
                 .anyMatch(row -> (release.minor() < row.first() || release.minor() > row.last()) && row.has(flag));

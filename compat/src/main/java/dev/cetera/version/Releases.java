@@ -3,9 +3,9 @@ package dev.cetera.version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The etcd releases that this program can present: the last patch of each minor version from 3.3 to 3.7.
+/// The etcd releases that Cetera can present: the last patch of each minor version from 3.3 to 3.7.
 public final class Releases {
-    /// In ascending order.
+    /// All releases, in ascending order.
     public static final List<Version> ALL = List.of(
             new Version(3, 3, 27),
             new Version(3, 4, 45),
@@ -20,7 +20,7 @@ public final class Releases {
 
     private Releases() {}
 
-    /// The release that a member presents at a cluster version.
+    /// Returns the release that a member presents at a cluster version.
     ///
     /// @param undecided the result while the cluster has no version, or only the provisional one
     public static Version presenting(@Nullable Version cluster, Version undecided) {
@@ -33,7 +33,7 @@ public final class Releases {
                 .orElse(NEWEST);
     }
 
-    /// The release by whose rules entries are applied when the cluster has no etcd member.
+    /// Returns the release whose rules apply to entries when the cluster has no etcd member.
     public static Version applying(@Nullable Version cluster) {
         if (cluster == null) {
             return VersionPolicy.MIN_CLUSTER;
@@ -54,7 +54,7 @@ public final class Releases {
         return true;
     }
 
-    /// The oldest release that has a feature.
+    /// Returns the oldest release that has a feature.
     public static Version oldestWith(Feature feature) {
         return ALL.stream().filter(feature::in).findFirst().orElseThrow();
     }

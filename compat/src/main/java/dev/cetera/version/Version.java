@@ -28,17 +28,17 @@ public record Version(int major, int minor, int patch) {
                 : null;
     }
 
-    /// All three parts: `3.3.0`.
+    /// Returns all three parts, such as `3.3.0`.
     public String text() {
         return major + "." + minor + "." + patch;
     }
 
-    /// Major and minor, as log messages show a cluster version: `3.3`.
+    /// Returns the major and minor version, such as `3.3`. Log messages show a cluster version in this form.
     public String shortText() {
         return major + "." + minor;
     }
 
-    /// The version of a cluster whose members all run this release: `3.3.0` for `3.3.27`.
+    /// Returns the version of a cluster whose members all run this release: `3.3.0` for `3.3.27`.
     public Version withoutPatch() {
         return new Version(major, minor, 0);
     }

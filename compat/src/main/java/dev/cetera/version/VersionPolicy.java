@@ -11,23 +11,23 @@ public final class VersionPolicy {
 
     private VersionPolicy() {}
 
-    /// The highest version that all of these releases support.
+    /// Returns the highest cluster version that all of the releases support.
     ///
-    /// @param releases not empty
+    /// @param releases a non-empty collection
     public static Version commonVersion(Collection<Version> releases) {
         return lowest(releases).withoutPatch();
     }
 
-    /// The lowest of some releases, of which there must be one.
+    /// Returns the lowest of the releases, which must not be empty.
     public static Version lowest(Collection<Version> releases) {
         return Collections.min(releases, Version.ORDER);
     }
 
-    /// The cluster version that the leader should propose.
+    /// Returns the cluster version that the leader should propose.
     ///
     /// @param common the [common version][#commonVersion] of all members
     /// @param downgradeTarget null unless a downgrade is enabled
-    /// @return null if the version should stay
+    /// @return null if the version should not change
     public static @Nullable Version next(Version current, Version common, @Nullable Version downgradeTarget) {
         if (downgradeTarget != null) {
             boolean ready = Feature.DOWNGRADE.in(current) && common.equals(current);
@@ -39,12 +39,12 @@ public final class VersionPolicy {
         return current.isBefore(common) ? common : null;
     }
 
-    /// The only version to which a cluster can be downgraded in one step.
+    /// Returns the previous minor version, which is the only valid downgrade target.
     public static Version previous(Version cluster) {
         return new Version(cluster.major(), cluster.minor() - 1, 0);
     }
 
-    /// The next minor version.
+    /// Returns the next minor version.
     public static Version following(Version cluster) {
         return new Version(cluster.major(), cluster.minor() + 1, 0);
     }
@@ -54,12 +54,12 @@ public final class VersionPolicy {
         return cluster != null && !cluster.equals(MIN_CLUSTER);
     }
 
-    /// Whether etcd of the new cluster version may refuse or misread the entries from before a change.
+    /// Returns whether etcd at the new cluster version may reject or misread entries written before the change.
     public static boolean changesLogFormat(Version from, Version to) {
         return to.isBefore(from) || (isDecided(from) && from.isBefore(to) && Releases.DEFAULT.isBefore(to));
     }
 
-    /// The later of two versions; the first may be unknown.
+    /// Returns the later of two versions. The first may be null.
     public static Version later(@Nullable Version one, Version other) {
         return one == null || one.isBefore(other) ? other : one;
     }

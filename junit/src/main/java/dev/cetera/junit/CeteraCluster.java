@@ -52,7 +52,7 @@ public final class CeteraCluster implements AutoCloseable {
     public static final class Builder {
         private static final Pattern FLAG = Pattern.compile("(?s)--([\\w-]+)(=.*)?");
 
-        /// Flags that would move a member's files or ports, or hide its ready message or peer requests.
+        /// Flags that would change a member's paths or ports, or prevent detecting its ready message or peer requests.
         private static final Pattern RESERVED = Pattern.compile("name|data-dir|wal-dir|config-file|listen-.*"
                 + "|advertise-client-urls|initial-advertise-peer-urls|initial-cluster(-.*)?|discovery.*"
                 + "|log-(level|outputs?|package-levels)");
@@ -107,7 +107,7 @@ public final class CeteraCluster implements AutoCloseable {
             return this;
         }
 
-        /// Starts the cluster and waits until every member serves.
+        /// Starts the cluster and waits until every member is ready.
         ///
         /// @throws IllegalStateException if a member cannot start, or if this JVM is older than Java 25 and
         ///     neither a JDK 25 nor an installed Cetera is found
@@ -115,7 +115,7 @@ public final class CeteraCluster implements AutoCloseable {
             return start(Launchers.ofThisMachine(), UnaryOperator.identity());
         }
 
-        /// As above, with a launcher that a test of this library can wrap.
+        /// Like [#start()], with a launcher that this library's tests can wrap.
         CeteraCluster start(Launchers launchers, UnaryOperator<Server.Launcher> wrapper) {
             try {
                 var directory = new TemporaryDirectory();
@@ -187,7 +187,7 @@ public final class CeteraCluster implements AutoCloseable {
         return List.copyOf(members);
     }
 
-    /// Returns the member with an index, counted from 0.
+    /// Returns the member at a zero-based index.
     public CeteraMember member(int index) {
         return members.get(index);
     }
@@ -229,15 +229,15 @@ public final class CeteraCluster implements AutoCloseable {
         try {
             var unused = admin.maintenance().moveLeader(from.directEndpoint(), to.id());
         } catch (EtcdException e) {
-            // An election can come between finding the leader and this call.
+            // Leadership may have changed since the leader was looked up.
             if (!e.mayPass() && !e.text().equals(Refusal.NOT_LEADER.text())) {
                 throw e;
             }
         }
     }
 
-    /// Separates some members from all others until [#heal]. They still reach each other, and clients still reach
-    /// them. Traffic across the partition is discarded. A further call creates a further side.
+    /// Partitions the given members from all others until [#heal]. They can still reach each other, and clients can
+    /// still reach them. Traffic across the partition is discarded. Each call creates another partition.
     public synchronized void partition(CeteraMember... side) {
         requireOpen();
         var names = new HashSet<String>();
@@ -258,8 +258,8 @@ public final class CeteraCluster implements AutoCloseable {
         awaitServing();
     }
 
-    /// Ends a lease now. etcd expires a lease by revoking it, so its keys, watchers and keep-alives are affected
-    /// exactly as at the end of its TTL.
+    /// Expires a lease immediately. etcd expires a lease by revoking it, so its keys, watchers and keep-alives are
+    /// affected exactly as at the end of its TTL.
     ///
     /// @throws EtcdException if the lease does not exist
     public synchronized void expireLease(long leaseId) {
@@ -306,13 +306,13 @@ public final class CeteraCluster implements AutoCloseable {
         login = builder -> builder.login(user, password);
     }
 
-    /// Closes the clients, ends the members and deletes their files. Idempotent.
+    /// Closes the clients, kills the members and deletes their files. Idempotent.
     @Override
     public void close() {
         try {
             Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException shuttingDown) {
-            // The hook does the same as the next line.
+            // The shutdown hook calls release() too.
         }
         release();
     }
@@ -333,7 +333,7 @@ public final class CeteraCluster implements AutoCloseable {
         }
     }
 
-    /// Has its own lock, so that other threads of the test get their client during a long operation.
+    /// Returns a cached client. Uses a separate lock, so that other test threads are not blocked by a long operation.
     Client clientOf(List<String> endpoints) {
         synchronized (clients) {
             requireOpen();
@@ -358,17 +358,17 @@ public final class CeteraCluster implements AutoCloseable {
         }
     }
 
-    /// Waits until the members of the connected majority serve, if there is one.
+    /// Waits until the members of the connected majority, if there is one, are ready.
     void awaitServing() {
         await("the members do not serve", () -> {
             members.forEach(CeteraMember::checkStart);
-            // A start may fail after the line above; the next round then reports it.
+            // If a start fails after the check above, the next poll reports it.
             return majority().stream().map(CeteraMember::serving).allMatch(CompletableFuture::isDone)
                     && members.stream().noneMatch(member -> member.serving().isCompletedExceptionally());
         });
     }
 
-    /// Returns the running members of the side that has a quorum; none if no side has.
+    /// Returns the running members of the partition that has a quorum, or an empty list if none has.
     private List<CeteraMember> majority() {
         return members.stream()
                 .filter(CeteraMember::isRunning)
@@ -405,7 +405,7 @@ public final class CeteraCluster implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /// Connects to members behind their proxies.
+    /// Connects to members directly, bypassing their proxies.
     private Client admin(List<CeteraMember> to) {
         return login.apply(Client.builder())
                 .endpoints(to.stream().map(CeteraMember::directEndpoint).toList())

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: the operations of a cluster and of its members run one at a time.
 public final class CeteraMember {
-    /// A free port is released before the member binds it, so another program can take it in between.
+    /// A free port is released before the member binds it, so another process can take it in between.
     private static final int BIND_ATTEMPTS = 5;
 
     private final CeteraCluster cluster;
@@ -64,10 +64,10 @@ public final class CeteraMember {
         return cluster.clientOf(List.of(endpoint));
     }
 
-    /// Returns whether the member has been started and has not ended.
+    /// Returns whether the member has been started and has not exited.
     public boolean isRunning() {
         var current = server;
-        // A failed start counts until its reason is known, so that the caller waiting for it gets that reason.
+        // A failed start counts as running until its cause is known, so that a waiting caller receives that cause.
         return current != null && (current.isAlive() || !current.serving().isDone());
     }
 
@@ -86,8 +86,8 @@ public final class CeteraMember {
         }
     }
 
-    /// Ends the member as a crash does: its connections are reset, calls in progress get no response, and leadership
-    /// is not transferred. Does nothing if the member is not running.
+    /// Simulates a crash: the member's connections are reset, calls in flight get no response, and leadership is
+    /// not transferred. Does nothing if the member is not running.
     public void kill() {
         synchronized (cluster) {
             network.detach(name);
@@ -99,8 +99,8 @@ public final class CeteraMember {
         }
     }
 
-    /// Starts the member on its data, after stopping it if it is running. Waits until it serves, unless it cannot
-    /// reach a majority; the call that restores the majority then waits for it.
+    /// Starts the member with its existing data, stopping it first if it is running. Waits until it is ready,
+    /// unless it cannot reach a majority; the call that restores the majority then waits for it.
     ///
     /// @throws IllegalStateException if the member cannot start
     public void restart() {
@@ -160,13 +160,14 @@ public final class CeteraMember {
         }
     }
 
-    /// Returns a future that completes when the current run serves or fails; a completed one if there is no run.
+    /// Returns a future that completes when the server is ready or has failed. It is already complete if there is
+    /// no server.
     CompletableFuture<Void> serving() {
         var current = server;
         return current == null ? CompletableFuture.completedFuture(null) : current.serving();
     }
 
-    /// Launches the member again if a port was taken, and throws if its start has failed otherwise.
+    /// Relaunches the member if a port was in use, and throws if its start failed for another reason.
     void checkStart() {
         try {
             serving().getNow(null);

@@ -37,7 +37,7 @@ public @interface CeteraTest {
     /// The etcd release of the cluster: `3.3` to `3.7`, or `latest`.
     String release() default "latest";
 
-    /// Further flags for every member, each of the form `--name=value`.
+    /// Additional flags for every member, each of the form `--name=value`.
     String[] flags() default {};
 
     /// Whether all tests of the annotated class use one cluster, and therefore see each other's keys and faults.

@@ -27,7 +27,7 @@ final class InProcessServer implements Server {
         var previous = thread.getContextClassLoader();
         try {
             var loader = loader();
-            // The member's threads inherit it, and libraries look up their providers there.
+            // The member's threads inherit the context class loader, which libraries use to look up providers.
             thread.setContextClassLoader(loader);
             server.start(loader, flags);
         } catch (InvocationTargetException failed) {
@@ -95,7 +95,7 @@ final class InProcessServer implements Server {
         }
     }
 
-    /// An interrupted `close()` waits neither for a leadership transfer nor for calls.
+    /// Closes the member with the interrupt flag set, so that it waits neither for a leadership transfer nor for calls.
     @Override
     public void kill() {
         boolean interrupted = Thread.interrupted();

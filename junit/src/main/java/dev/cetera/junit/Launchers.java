@@ -42,8 +42,8 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
 
     /// Returns the launcher for one cluster.
     ///
-    /// @param directory the cluster's directory, for the server's jars
-    /// @throws IllegalStateException if nothing here can run a member
+    /// @param directory the cluster's directory, into which the server's jars are extracted
+    /// @throws IllegalStateException if no suitable JDK or installed Cetera is found
     Server.Launcher select(boolean childProcesses, Path directory) throws IOException {
         var command = command(childProcesses, directory);
         return command.isEmpty()
@@ -96,7 +96,7 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
                 + ", ~/" + String.join(", ~/", USER_JDKS) + ", /usr/bin/cetera.");
     }
 
-    /// Returns a system property, or else the variable of the same name.
+    /// Returns a system property, or else the corresponding environment variable.
     private Optional<Path> setting(String property) {
         var variable = property.toUpperCase(Locale.ROOT).replace('.', '_');
         var value = properties.getProperty(property, environment.getOrDefault(variable, ""));
@@ -135,7 +135,8 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         return Files.isRegularFile(file) && Files.isExecutable(file);
     }
 
-    /// Reads the release file, because starting each candidate would be slow.
+    /// Returns whether a JDK can run the server. Reads its `release` file, because starting each candidate would be
+    /// slow.
     private static boolean runsServer(Path javaHome) throws IOException {
         var release = javaHome.resolve("release");
         if (!isProgram(javaHome.resolve("bin/java")) || !Files.isReadable(release)) {

@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The TCP proxies in front of a cluster's members, and the faults that they apply.
+/// The TCP proxies in front of a cluster's members, and the faults that they inject.
 ///
-/// A connection across a partition stays open and its bytes are discarded, so both ends see only silence. It is reset
-/// when the partition ends, because its stream has a gap. Nothing that was sent into a partition arrives later.
+/// A connection across a partition stays open, but its bytes are silently discarded. It is reset when the partition
+/// ends, because its stream has a gap. Data sent during a partition is never delivered later.
 ///
-/// Thread-safe: all state is guarded by this object, which is never held during a read or a write.
+/// Thread-safe: all state is guarded by `this`, which is never held during a read or a write.
 final class Network implements AutoCloseable {
     /// The address of every proxy and member.
     static final String HOST = "127.0.0.1";
@@ -67,7 +67,7 @@ final class Network implements AutoCloseable {
             try {
                 open(socket.accept(), target);
             } catch (IOException closedOrAborted) {
-                // The loop's condition distinguishes the two.
+                // The loop ends if the socket was closed, and continues if only one connection was aborted.
             }
         }
     }
@@ -91,18 +91,18 @@ final class Network implements AutoCloseable {
         routes.put(new Target(member, Port.PEER), peerPort);
     }
 
-    /// Resets the connections to and from a member, and passes no more of its traffic.
+    /// Resets the connections to and from a member, and stops forwarding its traffic.
     synchronized void detach(String member) {
         routes.keySet().removeIf(target -> target.member().equals(member));
         reset(connection -> connection.target().member().equals(member) || member.equals(sender(connection)));
     }
 
-    /// Records the ID with which a member signs its peer requests.
+    /// Records the ID that a member sends in its peer requests.
     synchronized void identify(String member, long id) {
         names.put(id, member);
     }
 
-    /// Moves members to a side of their own.
+    /// Moves members into a new partition.
     synchronized void partition(Collection<String> members) {
         lastSide++;
         members.forEach(member -> sides.put(member, lastSide));
@@ -119,12 +119,12 @@ final class Network implements AutoCloseable {
         resetRestored();
     }
 
-    /// Members with the same side can reach each other.
+    /// Returns the number of a member's partition. Members with the same number can reach each other.
     synchronized int side(String member) {
         return sides.getOrDefault(member, 0);
     }
 
-    /// Decides about the bytes that a connection has just read.
+    /// Returns whether the bytes that a connection has just read should be forwarded.
     private synchronized boolean forwards(ProxyConnection connection) {
         var sender = sender(connection);
         if (sender != null && !routes.containsKey(new Target(sender, Port.PEER))) {
@@ -146,7 +146,7 @@ final class Network implements AutoCloseable {
         return sender != null && side(sender) != side(target.member());
     }
 
-    /// Null for a client, and for a peer that has not sent its ID yet.
+    /// Returns the member that opened a connection, or null for a client or a peer that has not sent its ID yet.
     private @Nullable String sender(ProxyConnection connection) {
         return names.get(connection.senderId());
     }

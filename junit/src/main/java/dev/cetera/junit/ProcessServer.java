@@ -11,13 +11,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// A member in a child process. One thread reads its log, which reports when it serves and why it has ended.
+/// A member in a child process. A thread reads its log to detect readiness and to report why it exited.
 ///
 /// Thread-safe.
 final class ProcessServer implements Server {
     private static final String READY = "ready to serve client requests";
 
-    /// An error message is at the end of the log, or at its beginning and followed by the usage.
+    /// The number of leading log lines kept. An error is either at the end of the log, or at its start before the
+    /// usage.
     private static final int FIRST_LINES = 2;
 
     private static final int LAST_LINES = 10;
@@ -38,7 +39,8 @@ final class ProcessServer implements Server {
         var line = new ArrayList<>(command);
         line.addAll(flags);
         var builder = new ProcessBuilder(line).redirectErrorStream(true);
-        // These are meant for the developer's own etcd, or for the test's JVM: agents and debug ports.
+        // Drop variables that are meant for the developer's own etcd or for the test's JVM, such as agents and debug
+        // ports.
         builder.environment()
                 .keySet()
                 .removeIf(key ->
@@ -75,8 +77,8 @@ final class ProcessServer implements Server {
         serving.completeExceptionally(new IOException("exit code " + code + "\n" + String.join("\n", kept)));
     }
 
-    /// Kills the member when its own standard input closes, which happens however this JVM ends. A shutdown hook would
-    /// not run after `kill -9`.
+    /// Starts a shell that kills the member when the shell's standard input closes, which happens however this JVM
+    /// exits. A shutdown hook would not run after `kill -9`.
     private @Nullable Process startWatchdog() throws IOException {
         if (!Files.isExecutable(SHELL)) {
             return null;
@@ -115,7 +117,7 @@ final class ProcessServer implements Server {
     @Override
     public void kill() {
         if (process.isAlive()) {
-            // A launcher script may not have replaced itself with the server.
+            // A launcher script may run the server as a child process instead of using exec.
             var descendants = process.descendants().toList();
             process.toHandle().destroyForcibly();
             descendants.forEach(ProcessHandle::destroyForcibly);

@@ -30,9 +30,11 @@ final class ProxyConnection {
     private volatile int port;
     private volatile long senderId;
 
-    /// The end of the requests read so far. Confined to `requests`.
+    /// The last bytes of the request stream read so far. Confined to the thread `requests`.
     private String tail = "";
 
+    /// Creates a connection that has not been started.
+    ///
     /// @param forwards decides after each read whether the bytes are forwarded or discarded
     ProxyConnection(Socket caller, Network.Target target, Predicate<ProxyConnection> forwards) {
         this.caller = caller;
@@ -57,7 +59,7 @@ final class ProxyConnection {
             copy(caller, member, target.port() == Network.Port.PEER);
             Threads.join(responses);
         } catch (IOException notListening) {
-            // Both sockets are closed, which is how the caller learns of it.
+            // Both sockets are closed, which signals the failure to the caller.
         }
     }
 
@@ -79,8 +81,8 @@ final class ProxyConnection {
         }
     }
 
-    /// A member that is starting does not know its ID yet, so a later request of the connection may be the first with
-    /// the header.
+    /// Scans request bytes for the sender's ID. A starting member does not know its ID yet, so the header may first
+    /// appear in a later request.
     private void findSender(byte[] bytes, int length) {
         var text = tail + new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
         var header = SENDER.matcher(text);
@@ -109,7 +111,7 @@ final class ProxyConnection {
             try (socket) {
                 socket.setSoLinger(true, 0);
             } catch (IOException alreadyClosed) {
-                // Another thread was first.
+                // Another thread has already closed the socket.
             }
         }
     }

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// One run of a member, from its start to its end. Implementations are thread-safe.
+/// One run of a member, from start to exit. Implementations are thread-safe.
 interface Server {
     /// The parent of the members' loggers. Silent unless the application has given it a level.
     Logger LOG = silentByDefault(Logger.getLogger("dev.cetera.junit.server"));
@@ -14,12 +14,12 @@ interface Server {
     /// Starts servers.
     @FunctionalInterface
     interface Launcher {
-        /// Returns without waiting until the server serves. Its own failures, such as a bad flag or a port in use, are
-        /// reported by [Server#serving].
+        /// Starts a server without waiting until it is ready. Startup failures, such as an invalid flag or a
+        /// port in use, are reported by [Server#serving].
         Server launch(String name, List<String> flags) throws IOException;
     }
 
-    /// Completes when clients are served, or fails with the reason why they never will be.
+    /// Returns a future that completes when the server is ready for clients, or fails if it cannot start.
     CompletableFuture<Void> serving();
 
     boolean isAlive();
@@ -27,7 +27,7 @@ interface Server {
     /// Shuts down as on SIGTERM, and returns when the files and ports are released.
     void stop();
 
-    /// Ends without a leadership transfer and without draining calls, and returns when the files and ports are
+    /// Stops without a leadership transfer and without draining calls, and returns when the files and ports are
     /// released. Idempotent.
     void kill();
 

@@ -14,10 +14,10 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
-/// Loads the server apart from the application, so that each keeps its own versions of gRPC, Netty and protobuf.
+/// Isolates the server's classes from the application's, so that each has its own versions of gRPC, Netty and protobuf.
 ///
-/// Unlike `URLClassLoader`, it opens each jar once and never again by name. The files are therefore deleted as they are
-/// opened, and none remains even if the JVM is killed.
+/// Unlike `URLClassLoader`, it opens each jar only once. The files can therefore be deleted as they are opened, and
+/// none remains even if the JVM is killed.
 ///
 /// Thread-safe.
 final class ServerClassLoader extends ClassLoader {

@@ -21,7 +21,7 @@ import org.springframework.core.env.MapPropertySource;
 ///
 /// Confined to the thread that starts the application.
 final class CeteraConfigDataLoader implements ConfigDataLoader<CeteraConfigDataResource> {
-    /// More keys than this mean a wrong prefix.
+    /// The maximum number of keys to import. More keys indicate a wrong prefix.
     static final int MAX_KEYS = 10_000;
 
     private static final Pattern LOADING_PROPERTY = Pattern.compile("^spring\\.(config|profiles)\\.");

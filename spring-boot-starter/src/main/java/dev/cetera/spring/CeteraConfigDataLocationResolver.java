@@ -66,7 +66,7 @@ final class CeteraConfigDataLocationResolver implements ConfigDataLocationResolv
                             .bind("spring.application.name", String.class)
                             .orElse("application");
         }
-        // Or /config/app would include the keys of /config/app2.
+        // Without the trailing slash, /config/app would include the keys of /config/app2.
         return prefix.endsWith("/") ? prefix : prefix + "/";
     }
 }

@@ -8,15 +8,15 @@ import org.springframework.core.env.MapPropertySource;
 /// A key prefix in a cluster, as the source of a configuration import. Confined to the thread that starts the
 /// application.
 final class CeteraConfigDataResource extends ConfigDataResource {
-    /// Null in Spring's first pass, in which the resource only reserves the rank of `target`.
+    /// The connection settings. Null in Spring's first pass, in which the resource only reserves the rank of `target`.
     final @Nullable CeteraProperties connection;
 
     final String prefix;
 
-    /// Spring's own accessor is not visible to loaders.
+    /// Whether the import is optional. Spring's own accessor is not visible to loaders.
     final boolean optional;
 
-    /// Receives the properties.
+    /// The property source that receives the imported properties.
     final MapPropertySource target;
 
     CeteraConfigDataResource(

@@ -7,8 +7,8 @@ import java.time.Duration;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/// Reports `UP` if a linearizable read succeeds, which takes a reachable member and a quorum. As for `etcdctl endpoint
-/// health`, a user without permission for the key is healthy too.
+/// Reports `UP` if a linearizable read succeeds, which requires a reachable member and a quorum. As in `etcdctl
+/// endpoint health`, a permission error also counts as healthy.
 ///
 /// Thread-safe.
 final class CeteraHealthIndicator implements HealthIndicator {

@@ -27,7 +27,7 @@ final class CeteraMetrics implements MeterBinder, CeteraClientCustomizer, Ordere
         builder.observer(this::recordRequest);
     }
 
-    /// First, so that an application's customizer can replace the observer.
+    /// Runs first, so that an application's customizer can replace the observer.
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;

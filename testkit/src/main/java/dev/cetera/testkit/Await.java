@@ -5,14 +5,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Waiting for something that another thread or process does: always with a condition, always with a deadline.
+/// Waits, with a deadline, for a condition that another thread or process brings about.
 public final class Await {
     private static final long POLL_NANOS = 5_000_000;
 
     private Await() {}
 
-    /// Returns as soon as `condition` holds. A condition that throws doesn't hold yet; what it threw is the
-    /// cause of the [AssertionError] if `deadline` passes first.
+    /// Polls until `condition` is true. An exception from the condition counts as false, and becomes the cause of
+    /// the [AssertionError] if `deadline` passes.
     public static void await(String what, Duration deadline, Callable<Boolean> condition) {
         long start = System.nanoTime();
         @Nullable Exception last = null;

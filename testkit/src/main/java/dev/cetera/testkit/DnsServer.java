@@ -37,7 +37,7 @@ public final class DnsServer implements AutoCloseable {
         thread.start();
     }
 
-    /// The JVM option that directs another process to this server.
+    /// Returns the JVM option that directs another process to this server.
     public String jvmOption() {
         return "-D" + PROPERTY + "=" + url;
     }

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// Gives a test its directory and closes what it opened. When the test fails, the directory stays, with a dump
-/// of all threads beside what the test put there, and standard error says where; else it is deleted.
+/// Provides a test's temporary directory and closes its resources. If the test fails, the directory is kept, a thread
+/// dump is added to it, and its path is printed to standard error. Otherwise it is deleted.
 ///
 /// Register it per test: `@RegisterExtension final Evidence evidence = new Evidence();`
 ///
-/// In a static field it is that of all tests of the class: what it is given is closed after the last one, and
-/// stays if any of them failed.
+/// In a static field it is shared by all tests of the class. Resources are then closed after the last test, and the
+/// directory is kept if any test failed.
 ///
 /// Confined to the test's thread.
 public final class Evidence implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
@@ -32,7 +32,7 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
     private boolean ofClass;
     private boolean failed;
 
-    /// The directory of this test, or of its class, made at the first call.
+    /// Returns the directory of this test or class, creating it on the first call.
     public Path directory() {
         if (directory == null) {
             try {
@@ -44,13 +44,13 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
         return directory;
     }
 
-    /// Closes `resource` after the test, or after all of them; the last one registered is closed first.
+    /// Closes `resource` after the test or class. Resources are closed in reverse order of registration.
     public <T extends AutoCloseable> T closing(T resource) {
         opened.push(resource);
         return resource;
     }
 
-    /// Asked of what is in a static field only.
+    /// JUnit calls this only for an extension in a static field.
     @Override
     public void beforeAll(ExtensionContext context) {
         ofClass = true;
@@ -64,7 +64,7 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
         }
     }
 
-    /// What failed here is the start of what the tests share.
+    /// A failure reported here comes from the class-level setup.
     @Override
     public void afterAll(ExtensionContext context) throws Exception {
         keepWhatFailed(context);

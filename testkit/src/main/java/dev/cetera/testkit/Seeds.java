@@ -1,10 +1,10 @@
 package dev.cetera.testkit;
 
-/// Runs a randomised test body over many seeds. A failure names its seed; `-Dtest.seed=N` runs that one alone.
+/// Runs a randomized test with many seeds. A failure reports its seed, and `-Dtest.seed=N` runs only that seed.
 public final class Seeds {
     private Seeds() {}
 
-    /// What a test does with one seed.
+    /// The body of a test for one seed.
     @FunctionalInterface
     public interface Body {
         void run(long seed) throws Exception;
