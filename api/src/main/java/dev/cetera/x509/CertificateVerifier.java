@@ -37,7 +37,7 @@ public final class CertificateVerifier {
     private static final int KEY_CERT_SIGN = 5;
 
     /// The extensions that are always accepted as critical.
-    private static final Set<String> UNDERSTOOD = Set.of(
+    private static final Set<String> HANDLED_EXTENSIONS = Set.of(
             "2.5.29.15", // key usage
             "2.5.29.19", // basic constraints
             "2.5.29.32", // certificate policies
@@ -101,12 +101,12 @@ public final class CertificateVerifier {
     /// Checks the critical extensions and the validity period, which apply at every position in a chain.
     private static void checkCertificate(X509Certificate certificate) throws VerificationException {
         for (var oid : Objects.requireNonNullElse(certificate.getCriticalExtensionOIDs(), Set.<String>of())) {
-            boolean understood = switch (oid) {
+            boolean handled = switch (oid) {
                 case SubjectNames.EXTENSION -> !SubjectNames.of(certificate).isEmpty();
                 case NameConstraints.EXTENSION -> !new NameConstraints(certificate).hasUnsupported();
-                default -> UNDERSTOOD.contains(oid);
+                default -> HANDLED_EXTENSIONS.contains(oid);
             };
-            if (!understood) {
+            if (!handled) {
                 throw new VerificationException("x509: unhandled critical extension");
             }
         }

@@ -34,7 +34,7 @@ public final class GoBase64 {
                     digits = 0;
                 }
             } else if (c == '=') {
-                end(text, at, digits);
+                checkPadding(text, at, digits);
                 bits <<= 6 * (4 - digits);
                 out[length++] = (byte) (bits >> 16);
                 if (digits == 3) {
@@ -52,7 +52,7 @@ public final class GoBase64 {
     }
 
     /// Validates the padding and the text that follows it.
-    private static void end(String text, int padding, int digits) {
+    private static void checkPadding(String text, int padding, int digits) {
         if (digits < 2) {
             throw illegal(padding);
         }

@@ -11,7 +11,7 @@ public final class RawText {
     private static final int ESCAPE = 0xdc00;
 
     /// The longest UTF-8 encoding of one Java `char`.
-    private static final int MOST_BYTES = 3;
+    private static final int MAX_BYTES_PER_CHAR = 3;
 
     private RawText() {}
 
@@ -36,7 +36,7 @@ public final class RawText {
     /// Returns the original bytes.
     public static ByteString bytes(String text) {
         var in = CharBuffer.wrap(text);
-        var out = ByteBuffer.allocate(MOST_BYTES * text.length());
+        var out = ByteBuffer.allocate(MAX_BYTES_PER_CHAR * text.length());
         var encoder = StandardCharsets.UTF_8.newEncoder();
         while (encoder.encode(in, out, true).isError()) {
             out.put((byte) in.get());

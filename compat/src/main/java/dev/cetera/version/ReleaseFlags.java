@@ -12,7 +12,7 @@ public final class ReleaseFlags {
         }
     }
 
-    private static final int STILL = Integer.MAX_VALUE;
+    private static final int LATEST = Integer.MAX_VALUE;
 
     private static final List<Row> ROWS = List.of(
             new Row(0, 3, "ca-file peer-ca-file"),
@@ -28,7 +28,7 @@ public final class ReleaseFlags {
                     experimental-compaction-batch-limit experimental-enable-lease-checkpoint
                     experimental-enable-lease-checkpoint-persist experimental-warning-apply-duration
                     experimental-watch-progress-notify-interval"""),
-            new Row(4, STILL, """
+            new Row(4, LATEST, """
                     backend-batch-interval backend-batch-limit bcrypt-cost client-cert-allowed-hostname
                     discovery-srv-name enable-grpc-gateway host-whitelist listen-client-http-urls log-level log-outputs
                     logger max-concurrent-streams peer-cert-allowed-hostname pre-vote tls-max-version tls-min-version
@@ -41,12 +41,12 @@ public final class ReleaseFlags {
                     experimental-downgrade-check-time experimental-enable-distributed-tracing experimental-memory-mlock
                     experimental-snapshot-catchup-entries experimental-stop-grpc-service-on-defrag
                     experimental-txn-mode-write-with-shared-buffer"""),
-            new Row(5, STILL, """
+            new Row(5, LATEST, """
                     backend-bbolt-freelist-type client-cert-file client-key-file enable-log-rotation
                     log-rotation-config-json peer-client-cert-file peer-client-key-file raft-read-timeout
                     raft-write-timeout self-signed-cert-validity socket-reuse-address socket-reuse-port v2-deprecation"""),
             new Row(6, 6, "experimental-warning-unary-request-duration"),
-            new Row(6, STILL, """
+            new Row(6, LATEST, """
                     bootstrap-defrag-threshold-megabytes compact-hash-check-time compaction-batch-limit
                     compaction-sleep-interval corrupt-check-time discovery-cacert discovery-cert discovery-dial-timeout
                     discovery-endpoints discovery-insecure-skip-tls-verify discovery-insecure-transport

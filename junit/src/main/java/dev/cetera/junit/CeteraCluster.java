@@ -211,7 +211,7 @@ public final class CeteraCluster implements AutoCloseable {
     /// Transfers leadership to a member of the connected majority.
     public synchronized void moveLeader(CeteraMember to) {
         var majority = requireMajority();
-        if (!majority.contains(own(to))) {
+        if (!majority.contains(requireMember(to))) {
             throw new IllegalStateException(to + " is not in the connected majority " + majority);
         }
         try (var admin = admin(majority)) {
@@ -242,7 +242,7 @@ public final class CeteraCluster implements AutoCloseable {
         requireOpen();
         var names = new HashSet<String>();
         for (var member : side) {
-            names.add(own(member).name());
+            names.add(requireMember(member).name());
         }
         if (names.isEmpty() || names.size() == members.size()) {
             throw new IllegalArgumentException("a partition needs members on both sides, but " + names.size() + " of "
@@ -414,7 +414,7 @@ public final class CeteraCluster implements AutoCloseable {
                 .connect();
     }
 
-    private CeteraMember own(CeteraMember member) {
+    private CeteraMember requireMember(CeteraMember member) {
         if (!members.contains(member)) {
             throw new IllegalArgumentException(member + " belongs to another cluster");
         }

@@ -65,10 +65,10 @@ final class InProcessServer implements Server {
         var unused = ready.thenRun(() -> serving.complete(null));
     }
 
-    private void failed(Throwable why) {
+    private void failed(Throwable cause) {
         kill();
-        if (!serving.completeExceptionally(why)) {
-            System.getLogger("dev.cetera.junit").log(System.Logger.Level.WARNING, "a member has ended", why);
+        if (!serving.completeExceptionally(cause)) {
+            System.getLogger("dev.cetera.junit").log(System.Logger.Level.WARNING, "a member has ended", cause);
         }
     }
 

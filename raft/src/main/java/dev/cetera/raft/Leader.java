@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Appends are not sent until [#flush], so all proposals since the previous flush are batched per peer.
 final class Leader implements RoleState {
     /// etcd's threshold for promoting a learner.
-    private static final double CAUGHT_UP_SHARE = 0.9;
+    private static final double CAUGHT_UP_RATIO = 0.9;
 
     private final RaftConfig config;
     private final long term;
@@ -26,28 +26,28 @@ final class Leader implements RoleState {
     private Progress[] peers = {};
 
     private final LongUnaryOperator matchOf = this::match;
-    private final LongUnaryOperator matchOfOthers = this::matchOfOther;
-    private final LongUnaryOperator echoOf = this::echo;
+    private final LongUnaryOperator activePeerMatchOf = this::activePeerMatch;
+    private final LongUnaryOperator ackedRoundOf = this::ackedRound;
 
     /// The index that a quorum without this member must reach before [#stepAside] transfers leadership, or 0 if no
     /// such transfer is pending.
-    private long asideAt;
+    private long stepAsideIndex;
 
-    private int ticksOfAside;
+    private int stepAsideElapsed;
 
     /// The total data size of the uncommitted entries.
     private long uncommittedBytes;
 
     /// No configuration change is accepted until this index is applied. It starts at the last index of the
     /// inherited log, which may contain an unapplied change.
-    private long pendingConfiguration;
+    private long pendingConfIndex;
 
     /// The target of the leadership transfer in progress, or 0 if there is none.
     private long transferee;
 
-    private int ticksOfTransfer;
-    private int ticksSinceHeartbeat;
-    private int ticksSinceQuorumCheck;
+    private int transferElapsed;
+    private int heartbeatElapsed;
+    private int quorumCheckElapsed;
 
     /// The sequence number of the oldest outstanding write at the last quorum check. Used to detect a stalled disk.
     private long oldestWriteAtCheck;
@@ -64,16 +64,16 @@ final class Leader implements RoleState {
         this.writeTracker = writeTracker;
         this.outbox = outbox;
         this.members = members;
-        pendingConfiguration = log.lastIndex();
+        pendingConfIndex = log.lastIndex();
         uncommittedBytes = log.bytesIn(log.committed() + 1, log.lastIndex());
         termStart = log.lastIndex() + 1;
         oldestWriteAtCheck = writeTracker.next();
-        meetPeers();
+        updatePeers();
         for (var progress : peers) {
             progress.active = true;
         }
         log.append(new Entry(term, termStart, EntryType.NORMAL, Entry.NO_DATA));
-        retireIfRemoved();
+        transferIfRemoved();
     }
 
     // Commit index
@@ -88,43 +88,43 @@ final class Leader implements RoleState {
     }
 
     boolean isCaughtUp(long id) {
-        return match(id) >= CAUGHT_UP_SHARE * Math.max(1, match(config.id()));
+        return match(id) >= CAUGHT_UP_RATIO * Math.max(1, match(config.id()));
     }
 
     /// Returns the lowest match index of all members, including learners and the leader.
-    long matchOfAll() {
-        long least = writeTracker.durable();
+    long minMatch() {
+        long min = writeTracker.durable();
         for (var progress : peers) {
-            least = Math.min(least, progress.match);
+            min = Math.min(min, progress.match);
         }
-        return least;
+        return min;
     }
 
     /// Like [#match], but returns 0 for the leader itself and for peers that are not recently active.
-    private long matchOfOther(long id) {
+    private long activePeerMatch(long id) {
         var progress = peer(id);
         return progress == null || !progress.active ? 0 : progress.match;
     }
 
-    private long echo(long id) {
+    private long ackedRound(long id) {
         if (id == config.id()) {
             return readOnlyQueue.round();
         }
         var progress = peer(id);
-        return progress == null ? 0 : progress.echoedRound;
+        return progress == null ? 0 : progress.ackedRound;
     }
 
     /// Advances the commit index to the highest index of this term that a quorum has replicated.
-    void count() {
-        long reached = members.reached(matchOf);
+    void maybeCommit() {
+        long quorumIndex = members.quorumValue(matchOf);
         long before = log.committed();
-        if (reached < termStart || reached <= before) {
+        if (quorumIndex < termStart || quorumIndex <= before) {
             return;
         }
-        uncommittedBytes -= log.bytesIn(before + 1, reached);
-        log.commitTo(reached);
+        uncommittedBytes -= log.bytesIn(before + 1, quorumIndex);
+        log.commitTo(quorumIndex);
         if (before < termStart) {
-            readOnlyQueue.ripen(reached);
+            readOnlyQueue.releaseDeferred(quorumIndex);
         }
     }
 
@@ -151,7 +151,7 @@ final class Leader implements RoleState {
         if (!takesProposals()) {
             return new ProposalResult.Refused(ProposalResult.Reason.TRANSFERRING);
         }
-        if (type != EntryType.NORMAL && (pendingConfiguration > log.applied() || !mayFollowNow(type, data))) {
+        if (type != EntryType.NORMAL && (pendingConfIndex > log.applied() || !isConfChangeAllowed(type, data))) {
             return new ProposalResult.Refused(ProposalResult.Reason.CONFIGURATION_PENDING);
         }
         // A proposal of any size is accepted if there is no other uncommitted data.
@@ -162,7 +162,7 @@ final class Leader implements RoleState {
         log.append(new Entry(term, index, type, data));
         uncommittedBytes += data.length;
         if (type != EntryType.NORMAL) {
-            pendingConfiguration = index;
+            pendingConfIndex = index;
         }
         return new ProposalResult.Accepted(term, index);
     }
@@ -170,22 +170,22 @@ final class Leader implements RoleState {
     /// Returns whether a configuration change is allowed in the current configuration. In a joint configuration the
     /// only valid change is to leave it, and that change is invalid otherwise. A forwarded change is not decoded,
     /// so only its type and length are checked here; the rest is validated at apply time.
-    private boolean mayFollowNow(EntryType type, byte[] data) {
+    private boolean isConfChangeAllowed(EntryType type, byte[] data) {
         boolean leaves = type == EntryType.CONF_CHANGE_V2 && data.length == 0;
         return members.isJoint() ? type == EntryType.CONF_CHANGE_V2 : !leaves;
     }
 
     /// Appends the entry that leaves an auto-leave joint configuration, once that configuration is applied (§6).
-    void leaveJointIfDue() {
-        if (members.conf().autoLeave() && pendingConfiguration <= log.applied()) {
-            pendingConfiguration = log.lastIndex() + 1;
-            log.append(new Entry(term, pendingConfiguration, EntryType.CONF_CHANGE_V2, Entry.NO_DATA));
+    void maybeLeaveJoint() {
+        if (members.conf().autoLeave() && pendingConfIndex <= log.applied()) {
+            pendingConfIndex = log.lastIndex() + 1;
+            log.append(new Entry(term, pendingConfIndex, EntryType.CONF_CHANGE_V2, Entry.NO_DATA));
         }
     }
 
     // Responses
 
-    void accepted(Message.AppendAccepted reply) {
+    void handleAppendAccepted(Message.AppendAccepted reply) {
         var progress = peer(reply.from());
         if (progress == null) {
             return;
@@ -207,18 +207,18 @@ final class Leader implements RoleState {
                 }
             }
         }
-        count();
-        if (asideAt != 0 && transferee == 0 && members.reached(matchOfOthers) >= asideAt) {
-            asideAt = 0;
-            transferToFurthest(matchOfOthers);
+        maybeCommit();
+        if (stepAsideIndex != 0 && transferee == 0 && members.quorumValue(activePeerMatchOf) >= stepAsideIndex) {
+            stepAsideIndex = 0;
+            transferToMostUpToDate(activePeerMatchOf);
         }
-        handOverTo(progress);
+        maybeSendTimeoutNow(progress);
     }
 
     /// Sends `TimeoutNow` to the peer if it is the transferee and its log is up to date.
-    private void handOverTo(Progress progress) {
+    private void maybeSendTimeoutNow(Progress progress) {
         if (progress.id == transferee && progress.match == log.lastIndex()) {
-            outbox.atOnce(new Message.TimeoutNow(progress.id, config.id(), term));
+            outbox.send(new Message.TimeoutNow(progress.id, config.id(), term));
         }
     }
 
@@ -226,7 +226,7 @@ final class Leader implements RoleState {
         return new Replication.Stream(next, config.maxInflightMessages());
     }
 
-    void rejected(Message.AppendRejected reply) {
+    void handleAppendRejected(Message.AppendRejected reply) {
         var progress = peer(reply.from());
         if (progress == null) {
             return;
@@ -241,8 +241,8 @@ final class Leader implements RoleState {
             case Replication.Probe probe -> {
                 // Ignore stale rejections: only the response to the latest probe counts.
                 if (reply.index() == probe.next - 1) {
-                    long agree = Math.min(reply.index() - 1, lastThatMayAgree(reply));
-                    probe.next = Math.max(agree, progress.match) + 1;
+                    long possibleMatch = Math.min(reply.index() - 1, lastPossibleMatch(reply));
+                    probe.next = Math.max(possibleMatch, progress.match) + 1;
                     probe.awaitingReply = false;
                 }
             }
@@ -252,22 +252,22 @@ final class Leader implements RoleState {
 
     /// Returns the highest index at which the peer's log may match the leader's. The hint is an upper bound. If the
     /// peer also sent the term at the hint, the leader skips its own entries of higher terms.
-    private long lastThatMayAgree(Message.AppendRejected reply) {
+    private long lastPossibleMatch(Message.AppendRejected reply) {
         if (reply.hintTerm() == 0 || reply.hint() < log.base()) {
             return reply.hint();
         }
         return log.lastWithTermAtMost(reply.hint(), reply.hintTerm());
     }
 
-    void heartbeatEchoed(Message.HeartbeatReply reply) {
+    void handleHeartbeatReply(Message.HeartbeatReply reply) {
         var progress = peer(reply.from());
         if (progress == null) {
             return;
         }
         progress.active = true;
-        long echoed = ReadOnlyQueue.decode(reply.context());
-        if (echoed <= readOnlyQueue.round()) {
-            progress.echoedRound = Math.max(progress.echoedRound, echoed);
+        long round = ReadOnlyQueue.decode(reply.context());
+        if (round <= readOnlyQueue.round()) {
+            progress.ackedRound = Math.max(progress.ackedRound, round);
         }
         switch (progress.mode) {
             case Replication.Probe probe -> probe.awaitingReply = false;
@@ -275,13 +275,13 @@ final class Leader implements RoleState {
                 if (stream.inFlight.isFull()) {
                     stream.inFlight.freeFirst();
                 }
-                stream.nudge = progress.match < log.lastIndex();
+                stream.forceAppend = progress.match < log.lastIndex();
             }
             case Replication.Snapshot _ -> {}
         }
         // Resend TimeoutNow: the transferee may have been unable to campaign because of an unapplied configuration
         // change.
-        handOverTo(progress);
+        maybeSendTimeoutNow(progress);
     }
 
     void unreachable(long id) {
@@ -316,17 +316,17 @@ final class Leader implements RoleState {
 
     void readIndex(long from, byte[] context) {
         if (log.committed() < termStart) {
-            readOnlyQueue.askEarly(from, context);
+            readOnlyQueue.defer(from, context);
         } else {
-            readOnlyQueue.ask(from, context, log.committed());
+            readOnlyQueue.add(from, context, log.committed());
         }
     }
 
-    private void answer(long from, byte[] context, long index) {
+    private void respondToRead(long from, byte[] context, long index) {
         if (from == config.id()) {
-            outbox.answer(new ReadState(ReadOnlyQueue.decode(context), index));
+            outbox.addReadState(new ReadState(ReadOnlyQueue.decode(context), index));
         } else {
-            outbox.atOnce(new Message.ReadIndexReply(from, config.id(), term, index, context));
+            outbox.send(new Message.ReadIndexReply(from, config.id(), term, index, context));
         }
     }
 
@@ -343,26 +343,26 @@ final class Leader implements RoleState {
             return;
         }
         transferee = target;
-        ticksOfTransfer = 0;
-        handOverTo(progress);
+        transferElapsed = 0;
+        maybeSendTimeoutNow(progress);
     }
 
     void reconfigure(Membership changed) {
         members = changed;
-        meetPeers();
+        updatePeers();
         if (!members.isVoter(transferee)) {
             transferee = 0;
         }
-        count();
-        retireIfRemoved();
+        maybeCommit();
+        transferIfRemoved();
     }
 
     /// Transfers leadership to the most up-to-date voter if this member is no longer a voter. Simply stepping down
     /// is not enough: the others may not know that the removal is committed, so they would still need this member's
     /// vote, which it would deny because its log is longer.
-    private void retireIfRemoved() {
+    private void transferIfRemoved() {
         if (!members.isVoter(config.id())) {
-            transferToFurthest(matchOf);
+            transferToMostUpToDate(matchOf);
         }
     }
 
@@ -370,18 +370,18 @@ final class Leader implements RoleState {
     /// entry shows that the others can still accept writes, which an up-to-date log alone does not. The attempt
     /// expires after an election timeout, because this member may have recovered by then.
     void stepAside() {
-        if (takesProposals() && members.reached(matchOfOthers) == log.lastIndex()) {
-            asideAt = log.lastIndex() + 1;
-            ticksOfAside = 0;
-            log.append(new Entry(term, asideAt, EntryType.NORMAL, Entry.NO_DATA));
+        if (takesProposals() && members.quorumValue(activePeerMatchOf) == log.lastIndex()) {
+            stepAsideIndex = log.lastIndex() + 1;
+            stepAsideElapsed = 0;
+            log.append(new Entry(term, stepAsideIndex, EntryType.NORMAL, Entry.NO_DATA));
         }
     }
 
-    private void transferToFurthest(LongUnaryOperator reached) {
+    private void transferToMostUpToDate(LongUnaryOperator matchIndexOf) {
         long best = 0;
         for (var progress : peers) {
             if (members.isVoter(progress.id)
-                    && (best == 0 || reached.applyAsLong(progress.id) > reached.applyAsLong(best))) {
+                    && (best == 0 || matchIndexOf.applyAsLong(progress.id) > matchIndexOf.applyAsLong(best))) {
                 best = progress.id;
             }
         }
@@ -390,16 +390,16 @@ final class Leader implements RoleState {
         }
     }
 
-    private void meetPeers() {
-        var met = new Progress[members.isMember(config.id()) ? members.all().length - 1 : members.all().length];
+    private void updatePeers() {
+        var updated = new Progress[members.isMember(config.id()) ? members.all().length - 1 : members.all().length];
         int n = 0;
         for (long id : members.all()) {
             if (id != config.id()) {
                 var known = peer(id);
-                met[n++] = known == null ? newPeer(id) : known;
+                updated[n++] = known == null ? newPeer(id) : known;
             }
         }
-        peers = met;
+        peers = updated;
     }
 
     /// Creates a peer's progress. The peer counts as active until the next quorum check, so that adding a member
@@ -411,22 +411,22 @@ final class Leader implements RoleState {
     }
 
     Tick tick() {
-        if (transferee != 0 && ++ticksOfTransfer >= config.electionTicks()) {
+        if (transferee != 0 && ++transferElapsed >= config.electionTicks()) {
             transferee = 0;
-            retireIfRemoved();
+            transferIfRemoved();
         }
-        if (asideAt != 0 && ++ticksOfAside >= config.electionTicks()) {
-            asideAt = 0;
+        if (stepAsideIndex != 0 && ++stepAsideElapsed >= config.electionTicks()) {
+            stepAsideIndex = 0;
         }
-        if (++ticksSinceQuorumCheck >= config.electionTicks()) {
-            ticksSinceQuorumCheck = 0;
-            if (config.checkQuorum() && !mayGoOn()) {
+        if (++quorumCheckElapsed >= config.electionTicks()) {
+            quorumCheckElapsed = 0;
+            if (config.checkQuorum() && !checkQuorumAndDisk()) {
                 return Tick.STEPS_DOWN;
             }
         }
-        if (++ticksSinceHeartbeat >= config.heartbeatTicks()) {
-            ticksSinceHeartbeat = 0;
-            heartbeat();
+        if (++heartbeatElapsed >= config.heartbeatTicks()) {
+            heartbeatElapsed = 0;
+            broadcastHeartbeat();
         }
         return Tick.STAYS;
     }
@@ -434,10 +434,11 @@ final class Leader implements RoleState {
     /// Returns whether a quorum has been active since the last check and the local disk has not stalled for that
     /// whole period. A leader with a stalled disk steps down so that a healthy member can take over. Resets the
     /// activity flags.
-    private boolean mayGoOn() {
-        boolean diskHangs = !members.isAlone(config.id()) && writeTracker.oldestOutstanding() == oldestWriteAtCheck;
+    private boolean checkQuorumAndDisk() {
+        boolean diskStalled =
+                !members.isOnlyVoter(config.id()) && writeTracker.oldestOutstanding() == oldestWriteAtCheck;
         oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstanding();
-        var voteResult = members.verdict(id -> {
+        var voteResult = members.voteResult(id -> {
             var progress = peer(id);
             boolean active = progress == null ? id == config.id() : progress.active;
             return active ? Quorum.Vote.YES : Quorum.Vote.NO;
@@ -445,48 +446,49 @@ final class Leader implements RoleState {
         for (var progress : peers) {
             progress.active = false;
         }
-        return voteResult == Quorum.VoteResult.WON && !diskHangs;
+        return voteResult == Quorum.VoteResult.WON && !diskStalled;
     }
 
     // Sending
 
-    private void heartbeat() {
+    private void broadcastHeartbeat() {
         byte[] context = readOnlyQueue.context();
         for (var progress : peers) {
             // Cap the commit index at the match index: beyond it, the peer may hold entries from other leaders.
-            long commit = Math.min(progress.match, writeTracker.sureCommit(members, log));
-            outbox.atOnce(new Message.Heartbeat(progress.id, config.id(), term, commit, context));
+            long commit = Math.min(progress.match, writeTracker.safeCommit(members, log));
+            outbox.send(new Message.Heartbeat(progress.id, config.id(), term, commit, context));
         }
     }
 
     /// Sends the pending heartbeats and appends, and responds to the reads that a quorum has confirmed.
     void flush() {
         if (readOnlyQueue.beginRound()) {
-            heartbeat();
+            broadcastHeartbeat();
         }
-        readOnlyQueue.confirm(members, echoOf, this::answer);
+        readOnlyQueue.confirm(members, ackedRoundOf, this::respondToRead);
         for (var progress : peers) {
-            feed(progress);
+            replicateTo(progress);
         }
     }
 
-    private void feed(Progress progress) {
-        while (wantsAppend(progress)) {
-            append(progress);
+    private void replicateTo(Progress progress) {
+        while (shouldSendAppend(progress)) {
+            sendAppendOrSnapshot(progress);
         }
     }
 
-    private boolean wantsAppend(Progress progress) {
-        boolean newsOfCommit = progress.toldCommit < writeTracker.sureCommit(members, log);
+    private boolean shouldSendAppend(Progress progress) {
+        boolean commitAdvanced = progress.sentCommit < writeTracker.safeCommit(members, log);
         return switch (progress.mode) {
-            case Replication.Probe probe -> !probe.awaitingReply && (progress.match < log.lastIndex() || newsOfCommit);
+            case Replication.Probe probe ->
+                !probe.awaitingReply && (progress.match < log.lastIndex() || commitAdvanced);
             case Replication.Stream stream ->
-                !stream.inFlight.isFull() && (stream.next <= log.lastIndex() || newsOfCommit || stream.nudge);
+                !stream.inFlight.isFull() && (stream.next <= log.lastIndex() || commitAdvanced || stream.forceAppend);
             case Replication.Snapshot _ -> false;
         };
     }
 
-    private void append(Progress progress) {
+    private void sendAppendOrSnapshot(Progress progress) {
         switch (progress.mode) {
             case Replication.Probe probe -> {
                 if (probe.next > log.base()) {
@@ -499,7 +501,7 @@ final class Leader implements RoleState {
             case Replication.Stream stream -> {
                 if (stream.next > log.base()) {
                     long last = sendAppend(progress, stream.next);
-                    stream.nudge = false;
+                    stream.forceAppend = false;
                     if (last >= stream.next) {
                         stream.inFlight.add(last);
                         stream.next = last + 1;
@@ -515,10 +517,10 @@ final class Leader implements RoleState {
     /// Sends an append that starts at `next`. Returns the index of its last entry, or `next - 1` if it is empty.
     private long sendAppend(Progress progress, long next) {
         var entries = log.sliceWithin(next, config.maxMessageBytes());
-        long commit = writeTracker.sureCommit(members, log);
-        outbox.atOnce(
+        long commit = writeTracker.safeCommit(members, log);
+        outbox.send(
                 new Message.Append(progress.id, config.id(), term, log.termAt(next - 1), next - 1, entries, commit));
-        progress.toldCommit = commit;
+        progress.sentCommit = commit;
         return next - 1 + entries.size();
     }
 
@@ -532,7 +534,7 @@ final class Leader implements RoleState {
         }
         long index = log.applied();
         var meta = new SnapshotMeta(index, log.termAt(index), members.conf());
-        outbox.atOnce(new Message.InstallSnapshot(progress.id, config.id(), term, new Snapshot(meta, Entry.NO_DATA)));
+        outbox.send(new Message.InstallSnapshot(progress.id, config.id(), term, new Snapshot(meta, Entry.NO_DATA)));
         progress.mode = new Replication.Snapshot(index);
     }
 }

@@ -20,24 +20,24 @@ final class Log {
     /// An upper bound on an entry's encoding overhead in a message: tags, term, index, type and length.
     static final int ENTRY_OVERHEAD = 32;
 
-    private static final int LEAST_CAPACITY = 64;
+    private static final int MIN_CAPACITY = 64;
 
     /// The maximum number of entries in one apply batch. It limits a batch to a few milliseconds of work, so that
     /// the applying thread stays responsive.
-    private static final int MOST_HANDED_OUT = 4_096;
+    private static final int MAX_APPLY_BATCH = 4_096;
 
     private long base;
     private long baseTerm;
 
     /// The backing array. The entry at `index` is `slots[head + index - base - 1]`.
-    private @Nullable Entry[] slots = new @Nullable Entry[LEAST_CAPACITY];
+    private @Nullable Entry[] slots = new @Nullable Entry[MIN_CAPACITY];
 
     private int head;
     private int size;
     private long bytes;
 
     private long committed;
-    private long handed;
+    private long applying;
     private long applied;
 
     /// An upper bound on the index of the last configuration change.
@@ -49,13 +49,13 @@ final class Log {
     Log(SnapshotMeta snapshot, List<Entry> entries, long committed, long applied) {
         base = snapshot.index();
         baseTerm = snapshot.term();
-        long proven = 0;
+        long knownCommitted = 0;
         for (var entry : entries) {
             if (entry.type() != EntryType.NORMAL) {
                 // The leader that appended this change had applied the previous one, so that one is committed, even if
                 // a crash lost the commit index. A member that is two configurations behind could otherwise be elected
                 // as a second leader.
-                proven = lastConfChange;
+                knownCommitted = lastConfChange;
             }
             append(entry);
         }
@@ -64,8 +64,8 @@ final class Log {
                     + base + ", " + lastIndex() + "]");
         }
         this.applied = Math.max(applied, base);
-        this.handed = this.applied;
-        this.committed = Math.max(Math.max(committed, proven), this.applied);
+        this.applying = this.applied;
+        this.committed = Math.max(Math.max(committed, knownCommitted), this.applied);
     }
 
     long base() {
@@ -93,8 +93,8 @@ final class Log {
         return committed;
     }
 
-    long handed() {
-        return handed;
+    long applying() {
+        return applying;
     }
 
     long applied() {
@@ -119,7 +119,7 @@ final class Log {
     }
 
     /// Returns whether a log with the given last term and index is at least as up-to-date as this one (§5.4.1).
-    boolean isNoNewerThan(long otherLastTerm, long otherLastIndex) {
+    boolean isUpToDate(long otherLastTerm, long otherLastIndex) {
         return otherLastTerm > lastTerm() || (otherLastTerm == lastTerm() && otherLastIndex >= lastIndex());
     }
 
@@ -144,7 +144,7 @@ final class Log {
             throw new IllegalStateException(entry + " cannot follow " + lastTerm() + "/" + lastIndex());
         }
         if (head + size == slots.length) {
-            makeRoom();
+            ensureCapacity();
         }
         slots[head + size] = entry;
         size++;
@@ -156,14 +156,14 @@ final class Log {
 
     /// Moves the entries to the front if at least half of the array is free, and doubles it otherwise. Appends
     /// therefore take amortized constant time.
-    private void makeRoom() {
+    private void ensureCapacity() {
         if (head >= slots.length / 2) {
             System.arraycopy(slots, head, slots, 0, size);
             Arrays.fill(slots, size, head + size, null);
         } else {
-            var wider = new @Nullable Entry[slots.length * 2];
-            System.arraycopy(slots, head, wider, 0, size);
-            slots = wider;
+            var grown = new @Nullable Entry[slots.length * 2];
+            System.arraycopy(slots, head, grown, 0, size);
+            slots = grown;
         }
         head = 0;
     }
@@ -185,7 +185,7 @@ final class Log {
 
     /// Returns the index to compact to, so that at most `keepEntries` entries and `keepBytes` bytes of data remain
     /// up to `index`. Never returns more than `index`.
-    long dispensableBehind(long index, long keepEntries, long keepBytes) {
+    long compactionIndex(long index, long keepEntries, long keepBytes) {
         long to = index;
         long bytes = 0;
         while (to > base && index - to < keepEntries) {
@@ -220,22 +220,22 @@ final class Log {
     }
 
     private void shrink() {
-        if (slots.length > LEAST_CAPACITY && size < slots.length / 8) {
-            slots = Arrays.copyOfRange(slots, head, head + Math.max(LEAST_CAPACITY, slots.length / 4));
+        if (slots.length > MIN_CAPACITY && size < slots.length / 8) {
+            slots = Arrays.copyOfRange(slots, head, head + Math.max(MIN_CAPACITY, slots.length / 4));
             head = 0;
         }
     }
 
     /// Discards all entries and restarts the log at the snapshot, whose index becomes the committed and applying index.
-    void replaceBy(SnapshotMeta snapshot) {
-        slots = new @Nullable Entry[LEAST_CAPACITY];
+    void restore(SnapshotMeta snapshot) {
+        slots = new @Nullable Entry[MIN_CAPACITY];
         head = 0;
         size = 0;
         bytes = 0;
         base = snapshot.index();
         baseTerm = snapshot.term();
         committed = base;
-        handed = base;
+        applying = base;
         lastSlice = List.of();
     }
 
@@ -265,11 +265,11 @@ final class Log {
     /// Returns the last index up to `end` such that the entries starting at `from` fit in `limit` bytes. The first
     /// entry always fits.
     private long lastWithin(long from, long end, long limit) {
-        long left = limit;
+        long remaining = limit;
         long to = from - 1;
         while (to < end) {
-            left -= at(to + 1).data().length + ENTRY_OVERHEAD;
-            if (left < 0 && to >= from) {
+            remaining -= at(to + 1).data().length + ENTRY_OVERHEAD;
+            if (remaining < 0 && to >= from) {
                 break;
             }
             to++;
@@ -297,30 +297,30 @@ final class Log {
 
     /// Returns the next committed entries to apply, up to index `limit`, and advances the applying index past them.
     /// The batch is limited to `bytes`, but holds at least one entry if any is available.
-    List<Entry> handOut(long limit, long bytes) {
-        long end = Math.min(Math.min(committed, limit), handed + MOST_HANDED_OUT);
-        if (end <= handed) {
+    List<Entry> nextCommittedEntries(long limit, long bytes) {
+        long end = Math.min(Math.min(committed, limit), applying + MAX_APPLY_BATCH);
+        if (end <= applying) {
             return List.of();
         }
-        long from = handed + 1;
-        handed = lastWithin(from, end, bytes);
-        return slice(from, handed);
+        long from = applying + 1;
+        applying = lastWithin(from, end, bytes);
+        return slice(from, applying);
     }
 
     void appliedTo(long index) {
-        if (index > handed) {
-            throw new IllegalStateException("applied " + index + " before it was handed out, handed is " + handed);
+        if (index > applying) {
+            throw new IllegalStateException("applied " + index + " before it was handed out, handed is " + applying);
         }
         applied = Math.max(applied, index);
     }
 
     /// Returns whether a configuration change is committed but not yet applied.
-    boolean configurationLags() {
-        return changesConfiguration(applied + 1, committed);
+    boolean hasUnappliedConfChange() {
+        return hasConfChange(applied + 1, committed);
     }
 
     /// Returns whether an uncompacted entry from `from` to `to`, inclusive, is a configuration change.
-    boolean changesConfiguration(long from, long to) {
+    boolean hasConfChange(long from, long to) {
         for (long index = Math.max(from, base + 1); index <= Math.min(to, lastConfChange); index++) {
             if (at(index).type() != EntryType.NORMAL) {
                 return true;

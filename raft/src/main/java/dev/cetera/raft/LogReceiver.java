@@ -12,7 +12,7 @@ final class LogReceiver {
     private final Outbox outbox;
 
     /// A snapshot from the leader that has not been included in a write yet.
-    private @Nullable Snapshot installing;
+    private @Nullable Snapshot pendingSnapshot;
 
     LogReceiver(long id, Log log, WriteTracker writeTracker, Outbox outbox) {
         this.id = id;
@@ -21,16 +21,16 @@ final class LogReceiver {
         this.outbox = outbox;
     }
 
-    void append(Message.Append append) {
+    void handleAppend(Message.Append append) {
         if (append.prevIndex() < log.committed()) {
             acknowledge(append, log.committed());
         } else if (log.matches(append.prevIndex(), append.prevTerm())) {
-            adopt(append.entries());
+            appendNewEntries(append.entries());
             log.commitTo(Math.min(append.commit(), append.lastIndex()));
             acknowledge(append, append.lastIndex());
         } else {
             long hint = log.lastWithTermAtMost(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
-            outbox.atOnce(new Message.AppendRejected(
+            outbox.send(new Message.AppendRejected(
                     append.from(), id, append.term(), append.prevIndex(), hint, log.termAt(hint)));
         }
     }
@@ -40,7 +40,7 @@ final class LogReceiver {
     }
 
     /// Appends the entries that the log lacks. A conflicting entry and all that follow it are removed first (§5.3).
-    private void adopt(List<Entry> entries) {
+    private void appendNewEntries(List<Entry> entries) {
         for (var entry : entries) {
             long index = entry.index();
             if (index <= log.lastIndex()) {
@@ -48,19 +48,19 @@ final class LogReceiver {
                     continue;
                 }
                 log.truncateFrom(index);
-                writeTracker.overwrittenFrom(index);
+                writeTracker.truncatedFrom(index);
             }
             log.append(entry);
         }
     }
 
-    void heartbeat(Message.Heartbeat heartbeat) {
+    void handleHeartbeat(Message.Heartbeat heartbeat) {
         log.commitTo(heartbeat.commit());
-        outbox.atOnce(new Message.HeartbeatReply(heartbeat.from(), id, heartbeat.term(), heartbeat.context()));
+        outbox.send(new Message.HeartbeatReply(heartbeat.from(), id, heartbeat.term(), heartbeat.context()));
     }
 
     /// Handles a snapshot. Returns true if it replaces the log, and false if the log already covers it.
-    boolean install(Message.InstallSnapshot install) {
+    boolean handleSnapshot(Message.InstallSnapshot install) {
         var meta = install.snapshot().meta();
         if (meta.index() <= log.committed()) {
             acknowledge(install, log.committed());
@@ -68,9 +68,9 @@ final class LogReceiver {
         }
         boolean replaces = !log.matches(meta.index(), meta.term());
         if (replaces) {
-            writeTracker.replacedBy(meta, log.committed());
-            log.replaceBy(meta);
-            installing = install.snapshot();
+            writeTracker.restored(meta, log.committed());
+            log.restore(meta);
+            pendingSnapshot = install.snapshot();
         } else {
             log.commitTo(meta.index());
         }
@@ -79,14 +79,14 @@ final class LogReceiver {
     }
 
     boolean hasSnapshot() {
-        return installing != null;
+        return pendingSnapshot != null;
     }
 
     /// Returns and clears the pending snapshot, which must be written before the entries that follow it.
     @Nullable
     Snapshot takeSnapshot() {
-        var taken = installing;
-        installing = null;
+        var taken = pendingSnapshot;
+        pendingSnapshot = null;
         return taken;
     }
 }

@@ -63,12 +63,12 @@ final class Membership {
 
     /// Returns whether the configuration, or either half of a joint one, has exactly two voters. Its quorum then
     /// needs both.
-    boolean isPair() {
+    boolean hasTwoVoters() {
         return voters.length == 2 || outgoing.length == 2;
     }
 
     /// Returns whether `id` is the only voter.
-    boolean isAlone(long id) {
+    boolean isOnlyVoter(long id) {
         return outgoing.length == 0 && voters.length == 1 && voters[0] == id;
     }
 
@@ -82,16 +82,16 @@ final class Membership {
     }
 
     /// Returns the highest value that a quorum has reached, or 0 if there are no voters.
-    long reached(LongUnaryOperator valueOf) {
+    long quorumValue(LongUnaryOperator valueOf) {
         if (!hasVoters()) {
             return 0;
         }
-        return Math.min(Quorum.reached(voters, valueOf), Quorum.reached(outgoing, valueOf));
+        return Math.min(Quorum.quorumValue(voters, valueOf), Quorum.quorumValue(outgoing, valueOf));
     }
 
-    Quorum.VoteResult verdict(Quorum.Votes votes) {
-        var one = Quorum.verdict(voters, votes);
-        var other = Quorum.verdict(outgoing, votes);
+    Quorum.VoteResult voteResult(Quorum.Votes votes) {
+        var one = Quorum.voteResult(voters, votes);
+        var other = Quorum.voteResult(outgoing, votes);
         if (one == Quorum.VoteResult.LOST || other == Quorum.VoteResult.LOST) {
             return Quorum.VoteResult.LOST;
         }
@@ -118,7 +118,7 @@ final class Membership {
     /// same result.
     Membership with(ConfChangeV2 change) {
         if (change.leavesJoint()) {
-            return isJoint() ? left() : this;
+            return isJoint() ? leaveJoint() : this;
         }
         if (isJoint()) {
             return this;
@@ -131,14 +131,14 @@ final class Membership {
             if (id == 0 || single.type() == ConfChange.Type.UPDATE_NODE) {
                 continue;
             }
-            boolean stays = change.entersJoint() && conf.voters().contains(id);
+            boolean isOutgoingVoter = change.entersJoint() && conf.voters().contains(id);
             voters.remove(id);
             learners.remove(id);
             learnersNext.remove(id);
             switch (single.type()) {
                 case ADD_NODE -> voters.add(id);
                 // A demoted voter cannot become a learner while it is still in the outgoing voter set.
-                case ADD_LEARNER -> (stays ? learnersNext : learners).add(id);
+                case ADD_LEARNER -> (isOutgoingVoter ? learnersNext : learners).add(id);
                 case REMOVE_NODE, UPDATE_NODE -> {}
             }
         }
@@ -153,7 +153,7 @@ final class Membership {
                 change.entersJoint() && change.transition() != ConfChangeV2.Transition.JOINT_EXPLICIT));
     }
 
-    private Membership left() {
+    private Membership leaveJoint() {
         var newLearners = new ArrayList<>(conf.learners());
         newLearners.addAll(conf.learnersNext());
         return new Membership(new ConfState(conf.voters(), sorted(newLearners), List.of(), List.of(), false));
@@ -165,9 +165,9 @@ final class Membership {
     }
 
     private static List<Long> plus(List<Long> ids, long id) {
-        var longer = new ArrayList<>(ids);
-        longer.add(id);
-        return sorted(longer);
+        var result = new ArrayList<>(ids);
+        result.add(id);
+        return sorted(result);
     }
 
     private static List<Long> minus(List<Long> ids, long id) {

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 final class MessageValidator {
     /// The highest term that a message may jump to directly. Above it, one message may raise the term only by a
     /// bounded increment, which prevents overflow.
-    private static final long FARTHEST_LEAP = 1L << 62;
+    private static final long MAX_UNCHECKED_TERM = 1L << 62;
 
-    private static final long LONGEST_STEP = 1L << 32;
+    private static final long MAX_TERM_INCREMENT = 1L << 32;
 
     /// The highest snapshot index accepted, so that the indexes after a snapshot cannot overflow.
-    private static final long FARTHEST_SNAPSHOT = 1L << 62;
+    private static final long MAX_SNAPSHOT_INDEX = 1L << 62;
 
     /// Limits the context of a ReadIndex request, which is held in memory until it is confirmed. etcd uses 8 bytes.
-    private static final int MOST_CONTEXT_BYTES = 1 << 10;
+    private static final int MAX_CONTEXT_BYTES = 1 << 10;
 
     private MessageValidator() {}
 
@@ -43,7 +43,7 @@ final class MessageValidator {
         if (message.to() != self || message.from() == 0) {
             return Reason.MISDIRECTED;
         }
-        if (message.from() == self && !mayComeBack(message)) {
+        if (message.from() == self && !keepsSenderWhenForwarded(message)) {
             return Reason.OWN_IDENTITY;
         }
         if (message.term() < 0 || isImpossible(message, self)) {
@@ -52,17 +52,19 @@ final class MessageValidator {
         if (message.term() < term) {
             return null;
         }
-        if (message.term() > term && message.term() > FARTHEST_LEAP && message.term() - term > LONGEST_STEP) {
+        if (message.term() > term
+                && message.term() > MAX_UNCHECKED_TERM
+                && message.term() - term > MAX_TERM_INCREMENT) {
             return Reason.TERM_OUT_OF_REACH;
         }
-        if (isOfSecondLeader(message, term, state)) {
+        if (isFromSecondLeader(message, term, state)) {
             return Reason.SECOND_LEADER;
         }
-        return contradiction(message, term, state, log);
+        return checkAgainstState(message, term, state, log);
     }
 
     /// Returns whether the message keeps its original sender ID when forwarded, and may therefore return to its sender.
-    private static boolean mayComeBack(Message message) {
+    private static boolean keepsSenderWhenForwarded(Message message) {
         return message instanceof Message.Propose
                 || message instanceof Message.ReadIndex
                 || message instanceof Message.TransferLeader;
@@ -83,7 +85,7 @@ final class MessageValidator {
             case Message.AppendAccepted reply -> reply.index() < 0;
             case Message.AppendRejected reply -> reply.index() < 0 || reply.hint() < 0 || reply.hintTerm() < 0;
             case Message.ReadIndexReply reply -> reply.index() < 0;
-            case Message.ReadIndex question -> question.context().length > MOST_CONTEXT_BYTES;
+            case Message.ReadIndex request -> request.context().length > MAX_CONTEXT_BYTES;
             case Message.VoteReply _, Message.HeartbeatReply _, Message.Propose _, Message.TransferLeader _ -> false;
         };
     }
@@ -106,22 +108,24 @@ final class MessageValidator {
 
     private static boolean isImpossible(SnapshotMeta meta, long leaderTerm, long self) {
         var conf = meta.conf();
-        boolean has = conf.voters().contains(self)
+        boolean containsSelf = conf.voters().contains(self)
                 || conf.learners().contains(self)
                 || conf.votersOutgoing().contains(self);
-        boolean inRange =
-                meta.index() >= 1 && meta.index() <= FARTHEST_SNAPSHOT && meta.term() >= 1 && meta.term() <= leaderTerm;
-        return !inRange || conf.voters().isEmpty() || !has;
+        boolean inRange = meta.index() >= 1
+                && meta.index() <= MAX_SNAPSHOT_INDEX
+                && meta.term() >= 1
+                && meta.term() <= leaderTerm;
+        return !inRange || conf.voters().isEmpty() || !containsSelf;
     }
 
     // Consistency with the local state
 
-    private static boolean isOfSecondLeader(Message message, long term, RoleState state) {
-        boolean ofLeader = message instanceof Message.Append
+    private static boolean isFromSecondLeader(Message message, long term, RoleState state) {
+        boolean fromLeader = message instanceof Message.Append
                 || message instanceof Message.Heartbeat
                 || message instanceof Message.InstallSnapshot
                 || message instanceof Message.TimeoutNow;
-        return ofLeader
+        return fromLeader
                 && message.term() == term
                 && switch (state) {
                     case Leader _ -> true;
@@ -130,7 +134,7 @@ final class MessageValidator {
                 };
     }
 
-    private static @Nullable Reason contradiction(Message message, long term, RoleState state, Log log) {
+    private static @Nullable Reason checkAgainstState(Message message, long term, RoleState state, Log log) {
         return switch (message) {
             case Message.Append append when conflicts(append, log) -> Reason.CONFLICTS_WITH_COMMITTED;
             case Message.Heartbeat heartbeat when heartbeat.commit() > log.lastIndex() -> Reason.COMMIT_OUT_OF_RANGE;

@@ -6,17 +6,17 @@ import java.util.List;
 
 /// Collects outgoing messages and read states for the next [Ready]. Confined to its [Raft].
 ///
-/// Votes and append acknowledgments go through [#whenDurable], because they vouch for persisted state. So do vote
+/// Votes and append acknowledgments go through [#sendWhenDurable], because they vouch for persisted state. So do vote
 /// requests: otherwise a candidate that crashes could campaign twice in one term, win twice, and append two different
 /// entries with the same term and index.
 final class Outbox {
     /// The size limit of a message with forwarded proposals, equal to that of an append. A larger proposal is sent
     /// alone.
-    private static final long MOST_FORWARDED_BYTES = 1 << 20;
+    private static final long MAX_FORWARDED_BYTES = 1 << 20;
 
     private final long self;
-    private List<Message> atOnce = new ArrayList<>();
-    private List<Message> whenDurable = new ArrayList<>();
+    private List<Message> immediate = new ArrayList<>();
+    private List<Message> awaitingWrite = new ArrayList<>();
     private List<ReadState> reads = new ArrayList<>();
 
     /// The proposals for `leader` that are not in a message yet.
@@ -30,80 +30,80 @@ final class Outbox {
         this.self = self;
     }
 
-    void atOnce(Message message) {
-        atOnce.add(message);
+    void send(Message message) {
+        immediate.add(message);
     }
 
     /// Queues a proposal for the leader, batched with adjacent ones. Thousands may have accumulated while there was
     /// no leader, and the transport limits the number of queued messages.
     void forward(long toLeader, Message.Payload proposal) {
         int bytes = proposal.data().length + Log.ENTRY_OVERHEAD;
-        if (toLeader != leader || forwardedBytes + bytes > MOST_FORWARDED_BYTES) {
-            endForwarded();
+        if (toLeader != leader || forwardedBytes + bytes > MAX_FORWARDED_BYTES) {
+            flushForwarded();
         }
         leader = toLeader;
         forwardedBytes += bytes;
         forwarded.add(proposal);
     }
 
-    private void endForwarded() {
+    private void flushForwarded() {
         if (!forwarded.isEmpty()) {
-            atOnce.add(new Message.Propose(leader, self, forwarded)); // copies the list
+            immediate.add(new Message.Propose(leader, self, forwarded)); // copies the list
             forwarded.clear();
             forwardedBytes = 0;
         }
     }
 
-    void whenDurable(Message message) {
-        whenDurable.add(message);
+    void sendWhenDurable(Message message) {
+        awaitingWrite.add(message);
     }
 
-    /// Like [#whenDurable], but replaces the previous acknowledgment if this one supersedes it.
+    /// Like [#sendWhenDurable], but replaces the previous acknowledgment if this one supersedes it.
     void acknowledge(Message.AppendAccepted accepted) {
-        if (!whenDurable.isEmpty()
-                && whenDurable.getLast() instanceof Message.AppendAccepted last
+        if (!awaitingWrite.isEmpty()
+                && awaitingWrite.getLast() instanceof Message.AppendAccepted last
                 && last.to() == accepted.to()
                 && last.term() == accepted.term()
                 && last.index() <= accepted.index()) {
-            whenDurable.removeLast();
+            awaitingWrite.removeLast();
         }
-        whenDurable.add(accepted);
+        awaitingWrite.add(accepted);
     }
 
-    void answer(ReadState read) {
+    void addReadState(ReadState read) {
         reads.add(read);
     }
 
     boolean isEmpty() {
-        return atOnce.isEmpty() && forwarded.isEmpty() && whenDurable.isEmpty() && reads.isEmpty();
+        return immediate.isEmpty() && forwarded.isEmpty() && awaitingWrite.isEmpty() && reads.isEmpty();
     }
 
     boolean hasWaiting() {
-        return !whenDurable.isEmpty();
+        return !awaitingWrite.isEmpty();
     }
 
     /// Releases the messages that wait for durability. To be called only when no write is pending or outstanding.
     void releaseWaiting() {
-        atOnce.addAll(whenDurable);
-        whenDurable.clear();
+        immediate.addAll(awaitingWrite);
+        awaitingWrite.clear();
     }
 
-    List<Message> takeAtOnce() {
-        endForwarded();
-        if (atOnce.isEmpty()) {
+    List<Message> takeImmediate() {
+        flushForwarded();
+        if (immediate.isEmpty()) {
             return List.of();
         }
-        var taken = atOnce;
-        atOnce = new ArrayList<>();
+        var taken = immediate;
+        immediate = new ArrayList<>();
         return Collections.unmodifiableList(taken);
     }
 
-    List<Message> takeWhenDurable() {
-        if (whenDurable.isEmpty()) {
+    List<Message> takeAwaitingWrite() {
+        if (awaitingWrite.isEmpty()) {
             return List.of();
         }
-        var taken = whenDurable;
-        whenDurable = new ArrayList<>();
+        var taken = awaitingWrite;
+        awaitingWrite = new ArrayList<>();
         return Collections.unmodifiableList(taken);
     }
 

@@ -13,10 +13,10 @@ final class Progress {
     boolean active;
 
     /// The highest commit index sent in an append.
-    long toldCommit;
+    long sentCommit;
 
     /// The highest ReadIndex round that the peer has acknowledged.
-    long echoedRound;
+    long ackedRound;
 
     Progress(long id, long next) {
         this.id = id;

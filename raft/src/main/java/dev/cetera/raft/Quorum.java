@@ -27,7 +27,7 @@ final class Quorum {
 
     /// Returns the highest value that a majority has reached. An empty set yields `Long.MAX_VALUE`, so that it does
     /// not constrain the other half of a joint configuration.
-    static long reached(long[] voters, LongUnaryOperator valueOf) {
+    static long quorumValue(long[] voters, LongUnaryOperator valueOf) {
         if (voters.length == 0) {
             return Long.MAX_VALUE;
         }
@@ -42,7 +42,7 @@ final class Quorum {
         return values[values.length - majority(voters.length)];
     }
 
-    static VoteResult verdict(long[] voters, Votes votes) {
+    static VoteResult voteResult(long[] voters, Votes votes) {
         int yes = 0;
         int no = 0;
         for (long voter : voters) {

@@ -33,7 +33,7 @@ public final class Raft {
     /// Ticks since the last message from the leader or the last granted vote. Capped at `electionTimeout`. A
     /// timeout resets it only if an election actually starts, so that a member that cannot campaign does not renew
     /// the leader lease.
-    private int ticksOfSilence;
+    private int electionElapsed;
 
     private int electionTimeout;
 
@@ -45,10 +45,10 @@ public final class Raft {
 
     /// The indexes of the configuration changes that were delivered for applying but not yet reported to
     /// [#confChanged].
-    private final ArrayDeque<Long> changing = new ArrayDeque<>();
+    private final ArrayDeque<Long> pendingConfChanges = new ArrayDeque<>();
 
     /// The term of a `TimeoutNow` that is deferred until the committed configuration changes are applied, or 0 if none.
-    private long takesOverInTerm;
+    private long deferredTransferTerm;
 
     /// Starts as a follower.
     ///
@@ -57,17 +57,17 @@ public final class Raft {
         this.config = config;
         // Mix in the ID: members with the same seed would otherwise split the vote repeatedly.
         random = new SplittableRandom(config.seed() ^ Long.reverse(config.id()));
-        var remembered = recovered.hardState();
-        log = new Log(recovered.snapshot(), recovered.entries(), remembered.commit(), recovered.applied());
+        var hardState = recovered.hardState();
+        log = new Log(recovered.snapshot(), recovered.entries(), hardState.commit(), recovered.applied());
         // A crash may have kept entries of a new term but lost the hard state. No vote was sent in that term then.
-        term = Math.max(remembered.term(), log.lastTerm());
-        vote = term == remembered.term() ? remembered.vote() : 0;
+        term = Math.max(hardState.term(), log.lastTerm());
+        vote = term == hardState.term() ? hardState.vote() : 0;
         members = new Membership(recovered.snapshot().conf());
         writeTracker =
-                new WriteTracker(new HardState(remembered.term(), remembered.vote(), log.committed()), log.lastIndex());
+                new WriteTracker(new HardState(hardState.term(), hardState.vote(), log.committed()), log.lastIndex());
         outbox = new Outbox(config.id());
         logReceiver = new LogReceiver(config.id(), log, writeTracker, outbox);
-        drawTimeout();
+        resetElectionTimeout();
     }
 
     // Ticks
@@ -77,20 +77,20 @@ public final class Raft {
         switch (state) {
             case Leader leader -> {
                 if (leader.tick() == Leader.Tick.STEPS_DOWN) {
-                    follow(term, 0);
+                    becomeFollower(term, 0);
                 }
             }
             case Follower _, Candidate _ -> {
-                ticksOfSilence = Math.min(ticksOfSilence + 1, electionTimeout);
-                if (ticksOfSilence == electionTimeout) {
+                electionElapsed = Math.min(electionElapsed + 1, electionTimeout);
+                if (electionElapsed == electionTimeout) {
                     campaign();
                 }
             }
         }
     }
 
-    private void drawTimeout() {
-        ticksOfSilence = 0;
+    private void resetElectionTimeout() {
+        electionElapsed = 0;
         electionTimeout = config.electionTicks() + random.nextInt(config.electionTicks());
     }
 
@@ -101,14 +101,14 @@ public final class Raft {
     /// @return the error if the message was rejected, otherwise null
     public @Nullable StepError step(Message message) {
         var stepError = MessageValidator.of(message, config.id(), term, state, log);
-        if (stepError == null && !isReplyOfStranger(message)) {
-            take(message);
+        if (stepError == null && !isReplyFromNonMember(message)) {
+            dispatch(message);
         }
         return stepError;
     }
 
     /// Requests go only to members, so a reply from a non-member was sent before its removal and is ignored.
-    private boolean isReplyOfStranger(Message message) {
+    private boolean isReplyFromNonMember(Message message) {
         return switch (message) {
             case Message.AppendAccepted _, Message.AppendRejected _, Message.HeartbeatReply _, Message.VoteReply _ ->
                 !members.isMember(message.from());
@@ -116,13 +116,13 @@ public final class Raft {
         };
     }
 
-    private void take(Message message) {
+    private void dispatch(Message message) {
         boolean termless = message instanceof Message.Propose || message instanceof Message.ReadIndex;
         if (!termless && message.term() < term) {
-            answerThePast(message);
+            replyToStaleTerm(message);
             return;
         }
-        if (message.term() > term && !enterTermOf(message)) {
+        if (message.term() > term && !handleNewerTerm(message)) {
             return;
         }
         switch (message) {
@@ -130,84 +130,84 @@ public final class Raft {
                 followLeader(append.from());
                 if (!append.entries().isEmpty()) {
                     // The leader is still appending entries, so cancel the deferred transfer.
-                    takesOverInTerm = 0;
+                    deferredTransferTerm = 0;
                 }
-                logReceiver.append(append);
+                logReceiver.handleAppend(append);
             }
             case Message.Heartbeat heartbeat -> {
                 followLeader(heartbeat.from());
-                logReceiver.heartbeat(heartbeat);
+                logReceiver.handleHeartbeat(heartbeat);
             }
             case Message.InstallSnapshot install -> {
                 followLeader(install.from());
-                install(install);
+                handleSnapshot(install);
             }
-            case Message.AppendAccepted reply when state instanceof Leader leader -> leader.accepted(reply);
-            case Message.AppendRejected reply when state instanceof Leader leader -> leader.rejected(reply);
-            case Message.HeartbeatReply reply when state instanceof Leader leader -> leader.heartbeatEchoed(reply);
+            case Message.AppendAccepted reply when state instanceof Leader leader -> leader.handleAppendAccepted(reply);
+            case Message.AppendRejected reply when state instanceof Leader leader -> leader.handleAppendRejected(reply);
+            case Message.HeartbeatReply reply when state instanceof Leader leader -> leader.handleHeartbeatReply(reply);
             case Message.AppendAccepted _, Message.AppendRejected _, Message.HeartbeatReply _ -> {}
-            case Message.VoteRequest request -> voteRequested(request);
-            case Message.VoteReply reply -> voteAnswered(reply);
-            case Message.Propose propose -> proposed(propose);
-            case Message.ReadIndex question -> readIndexAsked(question);
-            case Message.ReadIndexReply reply -> readIndexAnswered(reply);
+            case Message.VoteRequest request -> handleVoteRequest(request);
+            case Message.VoteReply reply -> handleVoteReply(reply);
+            case Message.Propose propose -> handlePropose(propose);
+            case Message.ReadIndex request -> handleReadIndex(request);
+            case Message.ReadIndexReply reply -> handleReadIndexReply(reply);
             case Message.TransferLeader transfer -> transferLeader(transfer.from());
-            case Message.TimeoutNow _ -> takeOver();
+            case Message.TimeoutNow _ -> handleTimeoutNow();
         }
     }
 
     /// Replies to a stale leader or pre-candidate with the current term, so that it steps down. With PreVote or
     /// CheckQuorum no campaign would carry the newer term to it.
-    private void answerThePast(Message message) {
+    private void replyToStaleTerm(Message message) {
         boolean fromLeader = message instanceof Message.Append || message instanceof Message.Heartbeat;
         if (fromLeader && (config.checkQuorum() || config.preVote())) {
-            outbox.atOnce(new Message.AppendAccepted(message.from(), config.id(), term, 0));
+            outbox.send(new Message.AppendAccepted(message.from(), config.id(), term, 0));
         } else if (message instanceof Message.VoteRequest request && request.campaign() == Campaign.PRE_VOTE) {
-            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), term, VoteKind.PRE_VOTE, false));
+            outbox.send(new Message.VoteReply(request.from(), config.id(), term, VoteKind.PRE_VOTE, false));
         }
     }
 
     /// Handles a message with a newer term. Returns false if the message must be ignored.
-    private boolean enterTermOf(Message message) {
+    private boolean handleNewerTerm(Message message) {
         switch (message) {
             case Message.VoteRequest request
-            when request.campaign() != Campaign.TRANSFER && hearsFromLeader() -> {
+            when request.campaign() != Campaign.TRANSFER && inLeaderLease() -> {
                 return false;
             }
             case Message.VoteRequest request when request.campaign() == Campaign.PRE_VOTE -> {}
             case Message.VoteReply reply when reply.ballot() == VoteKind.PRE_VOTE && reply.granted() -> {}
             case Message.Append _, Message.Heartbeat _, Message.InstallSnapshot _ ->
-                follow(message.term(), message.from());
-            default -> follow(message.term(), 0);
+                becomeFollower(message.term(), message.from());
+            default -> becomeFollower(message.term(), 0);
         }
         return true;
     }
 
     /// Returns whether the leader lease holds. While it does, vote requests with a newer term are ignored.
-    private boolean hearsFromLeader() {
+    private boolean inLeaderLease() {
         return config.checkQuorum()
                 && switch (state) {
                     case Leader _ -> true;
-                    case Follower(long leader) -> leader != 0 && ticksOfSilence < config.electionTicks();
+                    case Follower(long leader) -> leader != 0 && electionElapsed < config.electionTicks();
                     case Candidate _ -> false;
                 };
     }
 
-    private void follow(long newTerm, long leader) {
+    private void becomeFollower(long newTerm, long leader) {
         if (newTerm != term) {
             term = newTerm;
             vote = 0;
         }
         state = new Follower(leader);
-        drawTimeout();
+        resetElectionTimeout();
     }
 
     /// Records `sender` as the leader of the current term and resets the election timer.
     private void followLeader(long sender) {
         switch (state) {
-            case Follower(long leader) when leader == sender -> ticksOfSilence = 0;
-            case Follower(long leader) when leader == 0 -> follow(term, sender);
-            case Candidate _ -> follow(term, sender);
+            case Follower(long leader) when leader == sender -> electionElapsed = 0;
+            case Follower(long leader) when leader == 0 -> becomeFollower(term, sender);
+            case Candidate _ -> becomeFollower(term, sender);
             case Follower _, Leader _ ->
                 throw new IllegalStateException("members " + leader() + " and " + sender + " lead term " + term);
         }
@@ -215,10 +215,10 @@ public final class Raft {
 
     // Snapshots
 
-    private void install(Message.InstallSnapshot install) {
+    private void handleSnapshot(Message.InstallSnapshot install) {
         // Ignore the snapshot while older configuration changes are pending, because they would be applied on top of
         // its configuration. The leader retries.
-        if (changing.isEmpty() && logReceiver.install(install)) {
+        if (pendingConfChanges.isEmpty() && logReceiver.handleSnapshot(install)) {
             members = new Membership(install.snapshot().meta().conf());
         }
     }
@@ -233,32 +233,32 @@ public final class Raft {
     /// Handles `TimeoutNow`. If the leader is transferring because it was removed, this member may not have applied
     /// that change yet. The campaign is then deferred and not dropped, because the leader may be unreachable by the
     /// time the change is applied.
-    private void takeOver() {
-        boolean follows = state instanceof Follower;
-        if (follows && log.configurationLags()) {
-            takesOverInTerm = term;
-        } else if (follows) {
+    private void handleTimeoutNow() {
+        boolean isFollower = state instanceof Follower;
+        if (isFollower && log.hasUnappliedConfChange()) {
+            deferredTransferTerm = term;
+        } else if (isFollower) {
             campaign(Campaign.TRANSFER);
         }
     }
 
     private void campaign(Campaign campaign) {
         if (members.isVoter(config.id())) {
-            stand(campaign);
+            startElection(campaign);
         }
     }
 
     /// Starts a pre-vote or an election. Does nothing while a snapshot or a committed configuration change is
     /// unapplied, because either may change the set of voters.
-    private void stand(Campaign campaign) {
-        boolean lags = log.applied() < log.base() || log.configurationLags();
-        if (state instanceof Leader || lags || term == Long.MAX_VALUE) {
+    private void startElection(Campaign campaign) {
+        boolean hasUnappliedConf = log.applied() < log.base() || log.hasUnappliedConfChange();
+        if (state instanceof Leader || hasUnappliedConf || term == Long.MAX_VALUE) {
             return;
         }
         long electionTerm = term + 1;
         var candidate = new Candidate(campaign, writeTracker.next());
         state = candidate;
-        drawTimeout();
+        resetElectionTimeout();
         if (campaign == Campaign.PRE_VOTE) {
             candidate.record(config.id(), Quorum.Vote.YES);
         } else {
@@ -270,22 +270,22 @@ public final class Raft {
                 var request = new Message.VoteRequest(
                         voter, config.id(), electionTerm, campaign, log.lastTerm(), log.lastIndex());
                 if (campaign == Campaign.PRE_VOTE) {
-                    outbox.atOnce(request);
+                    outbox.send(request);
                 } else {
-                    outbox.whenDurable(request);
+                    outbox.sendWhenDurable(request);
                 }
             }
         }
-        judge(candidate);
+        tallyVotes(candidate);
     }
 
-    private void judge(Candidate candidate) {
-        switch (candidate.verdict(members)) {
+    private void tallyVotes(Candidate candidate) {
+        switch (candidate.voteResult(members)) {
             case OPEN -> {}
-            case LOST -> follow(term, 0);
+            case LOST -> becomeFollower(term, 0);
             case WON -> {
                 if (candidate.campaign == Campaign.PRE_VOTE) {
-                    stand(Campaign.ELECTION);
+                    startElection(Campaign.ELECTION);
                 } else {
                     state = new Leader(config, term, log, writeTracker, outbox, members);
                 }
@@ -293,22 +293,23 @@ public final class Raft {
         }
     }
 
-    private void voteRequested(Message.VoteRequest request) {
+    private void handleVoteRequest(Message.VoteRequest request) {
         boolean preVote = request.campaign() == Campaign.PRE_VOTE;
-        boolean free = vote == request.from() || (vote == 0 && leader() == 0) || (preVote && request.term() > term);
-        boolean granted = free && log.isNoNewerThan(request.lastTerm(), request.lastIndex());
+        boolean canVote = vote == request.from() || (vote == 0 && leader() == 0) || (preVote && request.term() > term);
+        boolean granted = canVote && log.isUpToDate(request.lastTerm(), request.lastIndex());
         long replyTerm = granted ? request.term() : term;
         if (preVote) {
-            outbox.atOnce(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.PRE_VOTE, granted));
+            outbox.send(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.PRE_VOTE, granted));
         } else {
             if (granted) {
                 vote = request.from();
-                ticksOfSilence = 0;
+                electionElapsed = 0;
             }
-            outbox.whenDurable(new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.VOTE, granted));
+            outbox.sendWhenDurable(
+                    new Message.VoteReply(request.from(), config.id(), replyTerm, VoteKind.VOTE, granted));
         }
-        if (free && !granted) {
-            standForLackOfVoters(request.from());
+        if (canVote && !granted) {
+            campaignAsNonVoter(request.from());
         }
     }
 
@@ -316,23 +317,23 @@ public final class Raft {
     /// added or removed, it may be the only member with the latest entries while not being a voter in its own
     /// configuration, and the other cannot win without its vote. It therefore gets elected, brings the other member
     /// up to date, and transfers leadership if it is still not a voter.
-    private void standForLackOfVoters(long candidate) {
+    private void campaignAsNonVoter(long candidate) {
         if (!members.isVoter(config.id()) && members.isVoter(candidate) && leader() == 0) {
-            stand(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
+            startElection(config.preVote() ? Campaign.PRE_VOTE : Campaign.ELECTION);
         }
     }
 
-    private void voteAnswered(Message.VoteReply reply) {
+    private void handleVoteReply(Message.VoteReply reply) {
         if (!(state instanceof Candidate candidate) || candidate.ballot() != reply.ballot()) {
             return;
         }
         // etcd 3.2 grants a pre-vote with its own term instead of the requested one, so both terms are accepted.
-        boolean ofAnotherTerm = reply.ballot() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
-        if (ofAnotherTerm || !members.isVoter(reply.from())) {
+        boolean wrongTerm = reply.ballot() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
+        if (wrongTerm || !members.isVoter(reply.from())) {
             return;
         }
         candidate.record(reply.from(), reply.granted() ? Quorum.Vote.YES : Quorum.Vote.NO);
-        judge(candidate);
+        tallyVotes(candidate);
     }
 
     /// Asks the leader, which may be this member, to transfer leadership to `target`. The result shows only in
@@ -341,7 +342,7 @@ public final class Raft {
         switch (state) {
             case Leader leader -> leader.transferTo(target);
             case Follower(long leader)
-            when leader != 0 && leader != target -> outbox.atOnce(new Message.TransferLeader(leader, target, term));
+            when leader != 0 && leader != target -> outbox.send(new Message.TransferLeader(leader, target, term));
             case Follower _, Candidate _ -> {}
         }
     }
@@ -407,7 +408,7 @@ public final class Raft {
 
     /// Handles forwarded proposals. Rejected ones are dropped, because the sender expects no response. A follower
     /// forwards them under its own ID, because the original sender may have become the leader.
-    private void proposed(Message.Propose propose) {
+    private void handlePropose(Message.Propose propose) {
         switch (state) {
             case Leader leader -> {
                 for (var payload : propose.payloads()) {
@@ -423,26 +424,26 @@ public final class Raft {
     /// Requests a read index. The result arrives in [Ready#reads], unless the leader changes or there is none.
     /// `requestId` must not be 0 and should be unique.
     public void readIndex(long requestId) {
-        readIndexAsked(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
+        handleReadIndex(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
     }
 
     /// Handles a ReadIndex request. A follower forwards only its own requests. It drops those of other members,
     /// which mistook it for the leader and will retry. If it forwarded a request under the ID of a member that has
     /// since been removed, the transport would report this member as removed.
-    private void readIndexAsked(Message.ReadIndex question) {
+    private void handleReadIndex(Message.ReadIndex request) {
         switch (state) {
-            case Leader leader -> leader.readIndex(question.from(), question.context());
+            case Leader leader -> leader.readIndex(request.from(), request.context());
             case Follower(long leader)
-            when leader != 0 && question.from() == config.id() ->
-                outbox.atOnce(new Message.ReadIndex(leader, config.id(), question.context()));
+            when leader != 0 && request.from() == config.id() ->
+                outbox.send(new Message.ReadIndex(leader, config.id(), request.context()));
             case Follower _, Candidate _ -> {}
         }
     }
 
-    private void readIndexAnswered(Message.ReadIndexReply reply) {
+    private void handleReadIndexReply(Message.ReadIndexReply reply) {
         long requestId = ReadOnlyQueue.decode(reply.context());
         if (requestId != 0 && state instanceof Follower(long leader) && leader == reply.from()) {
-            outbox.answer(new ReadState(requestId, reply.index()));
+            outbox.addReadState(new ReadState(requestId, reply.index()));
         }
     }
 
@@ -452,11 +453,11 @@ public final class Raft {
     public void persisted(Persisted done) {
         writeTracker.persisted(done);
         switch (state) {
-            case Leader leader -> leader.count();
+            case Leader leader -> leader.maybeCommit();
             case Candidate candidate
             when candidate.ballot() == VoteKind.VOTE && done.sequence() >= candidate.ownVoteWrite -> {
                 candidate.record(config.id(), Quorum.Vote.YES);
-                judge(candidate);
+                tallyVotes(candidate);
             }
             case Candidate _, Follower _ -> {}
         }
@@ -464,16 +465,16 @@ public final class Raft {
 
     /// Reports that all entries up to `index` are applied, including configuration changes.
     public void applied(long index) {
-        if (!changing.isEmpty() && changing.getFirst() <= index) {
+        if (!pendingConfChanges.isEmpty() && pendingConfChanges.getFirst() <= index) {
             throw new IllegalStateException("applied " + index + ", but the configuration change at "
-                    + changing.getFirst() + " was not confirmed");
+                    + pendingConfChanges.getFirst() + " was not confirmed");
         }
         log.appliedTo(index);
         if (state instanceof Leader leader) {
-            leader.leaveJointIfDue();
-        } else if (takesOverInTerm == term && !log.configurationLags()) {
-            takesOverInTerm = 0;
-            takeOver();
+            leader.maybeLeaveJoint();
+        } else if (deferredTransferTerm == term && !log.hasUnappliedConfChange()) {
+            deferredTransferTerm = 0;
+            handleTimeoutNow();
         }
     }
 
@@ -491,7 +492,7 @@ public final class Raft {
     }
 
     private ConfState reconfigure(Membership changed) {
-        changing.poll();
+        pendingConfChanges.poll();
         members = changed;
         if (state instanceof Leader leader) {
             leader.reconfigure(members);
@@ -533,14 +534,14 @@ public final class Raft {
     /// Compacts the log after a snapshot at `index`, which must be applied. Retains the last `keepEntries` entries
     /// up to `index`, or fewer if their data exceeds `keepBytes`.
     public void compactBehind(long index, long keepEntries, long keepBytes) {
-        log.compact(log.dispensableBehind(index, keepEntries, keepBytes));
+        log.compact(log.compactionIndex(index, keepEntries, keepBytes));
     }
 
     /// Compacts the applied entries that all members have replicated, except for the last `keepEntries`. Does
     /// nothing unless this member is the leader.
     public void compactReplicated(long keepEntries) {
         if (state instanceof Leader leader) {
-            log.compact(Math.min(leader.matchOfAll(), log.applied()) - keepEntries);
+            log.compact(Math.min(leader.minMatch(), log.applied()) - keepEntries);
         }
     }
 
@@ -550,7 +551,7 @@ public final class Raft {
     /// batch of inputs and not after each one.
     public boolean hasReady() {
         flush();
-        return !outbox.isEmpty() || hasWrite() || applicable() > log.handed();
+        return !outbox.isEmpty() || hasWrite() || maxApplicableIndex() > log.applying();
     }
 
     private void flush() {
@@ -566,27 +567,27 @@ public final class Raft {
             outbox.releaseWaiting();
         }
         var write = hasWrite() || outbox.hasWaiting() ? takeWrite() : null;
-        var apply = log.handOut(applicable(), config.maxMessageBytes());
+        var apply = log.nextCommittedEntries(maxApplicableIndex(), config.maxMessageBytes());
         for (var entry : apply) {
             if (entry.type() != EntryType.NORMAL) {
-                changing.add(entry.index());
+                pendingConfChanges.add(entry.index());
             }
         }
-        return new Ready(outbox.takeAtOnce(), write, apply, outbox.takeReads());
+        return new Ready(outbox.takeImmediate(), write, apply, outbox.takeReads());
     }
 
-    private long applicable() {
-        return Math.min(writeTracker.sureCommit(members, log), writeTracker.durable());
+    private long maxApplicableIndex() {
+        return Math.min(writeTracker.safeCommit(members, log), writeTracker.durable());
     }
 
     private boolean hasWrite() {
         return writeTracker.written() < log.lastIndex()
                 || logReceiver.hasSnapshot()
                 || writeTracker.hardState().commit() != log.committed()
-                || hasNewPromise();
+                || hasNewTermOrVote();
     }
 
-    private boolean hasNewPromise() {
+    private boolean hasNewTermOrVote() {
         return writeTracker.hardState().term() != term
                 || writeTracker.hardState().vote() != vote;
     }
@@ -594,15 +595,15 @@ public final class Raft {
     private Ready.Write takeWrite() {
         var entries = log.slice(writeTracker.written() + 1, log.lastIndex());
         var snapshot = logReceiver.takeSnapshot();
-        boolean sync = !entries.isEmpty() || snapshot != null || hasNewPromise() || commitsChangeOfPair();
+        boolean sync = !entries.isEmpty() || snapshot != null || hasNewTermOrVote() || commitsTwoVoterConfChange();
         var hardState = new HardState(term, vote, log.committed());
         var done = writeTracker.issue(hardState, log.lastIndex());
-        return new Ready.Write(hardState, entries, snapshot, outbox.takeWhenDurable(), done, sync);
+        return new Ready.Write(hardState, entries, snapshot, outbox.takeAwaitingWrite(), done, sync);
     }
 
-    private boolean commitsChangeOfPair() {
-        return members.isPair()
-                && log.changesConfiguration(writeTracker.hardState().commit() + 1, log.committed());
+    private boolean commitsTwoVoterConfChange() {
+        return members.hasTwoVoters()
+                && log.hasConfChange(writeTracker.hardState().commit() + 1, log.committed());
     }
 
     public Status status() {

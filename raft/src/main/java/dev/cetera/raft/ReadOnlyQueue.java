@@ -12,17 +12,17 @@ import java.util.function.LongUnaryOperator;
 /// response carries its term.
 final class ReadOnlyQueue {
     /// The queue limit. Further reads are dropped, as they are without a leader, and the requester retries.
-    private static final int MOST_WAITING = 1 << 14;
+    private static final int MAX_PENDING = 1 << 14;
 
     private record PendingRead(long round, long index, long from, byte[] context) {}
 
     private record DeferredRead(long from, byte[] context) {}
 
-    private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
+    private final ArrayDeque<PendingRead> pending = new ArrayDeque<>();
 
     /// Reads that arrived before the leader committed an entry of its own term. Until then its commit index may be
     /// stale.
-    private final ArrayDeque<DeferredRead> early = new ArrayDeque<>();
+    private final ArrayDeque<DeferredRead> deferred = new ArrayDeque<>();
 
     /// The latest round that was broadcast.
     private long round;
@@ -30,23 +30,23 @@ final class ReadOnlyQueue {
     /// Whether any read is waiting for the next round.
     private boolean roundDue;
 
-    void ask(long from, byte[] context, long commit) {
-        if (waiting.size() < MOST_WAITING) {
-            waiting.add(new PendingRead(round + 1, commit, from, context));
+    void add(long from, byte[] context, long commit) {
+        if (pending.size() < MAX_PENDING) {
+            pending.add(new PendingRead(round + 1, commit, from, context));
             roundDue = true;
         }
     }
 
-    void askEarly(long from, byte[] context) {
-        if (early.size() < MOST_WAITING) {
-            early.add(new DeferredRead(from, context));
+    void defer(long from, byte[] context) {
+        if (deferred.size() < MAX_PENDING) {
+            deferred.add(new DeferredRead(from, context));
         }
     }
 
     /// Queues the deferred reads at `commit`. Called when the first entry of the term is committed.
-    void ripen(long commit) {
-        for (var read = early.poll(); read != null; read = early.poll()) {
-            ask(read.from, read.context, commit);
+    void releaseDeferred(long commit) {
+        for (var read = deferred.poll(); read != null; read = deferred.poll()) {
+            add(read.from, read.context, commit);
         }
     }
 
@@ -66,7 +66,7 @@ final class ReadOnlyQueue {
 
     /// Returns the context for the next heartbeat.
     byte[] context() {
-        return waiting.isEmpty() ? Message.NO_CONTEXT : encode(round);
+        return pending.isEmpty() ? Message.NO_CONTEXT : encode(round);
     }
 
     /// Receives the confirmed reads, in order.
@@ -75,16 +75,16 @@ final class ReadOnlyQueue {
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty();
+        return pending.isEmpty();
     }
 
-    void confirm(Membership members, LongUnaryOperator echoedRound, Confirmed confirmed) {
-        if (waiting.isEmpty()) {
+    void confirm(Membership members, LongUnaryOperator ackedRound, Confirmed confirmed) {
+        if (pending.isEmpty()) {
             return;
         }
-        long reached = members.reached(echoedRound);
-        while (!waiting.isEmpty() && waiting.getFirst().round <= reached) {
-            var read = waiting.removeFirst();
+        long confirmedRound = members.quorumValue(ackedRound);
+        while (!pending.isEmpty() && pending.getFirst().round <= confirmedRound) {
+            var read = pending.removeFirst();
             confirmed.read(read.from, read.context, read.index);
         }
     }

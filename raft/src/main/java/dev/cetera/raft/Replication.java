@@ -26,7 +26,7 @@ sealed interface Replication {
         final Inflights inFlight;
 
         /// Whether to send an append even without new entries. Its response reveals whether earlier appends were lost.
-        boolean nudge;
+        boolean forceAppend;
 
         Stream(long next, int maxInFlight) {
             this.next = next;

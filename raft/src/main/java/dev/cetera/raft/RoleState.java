@@ -15,7 +15,7 @@ sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Lead
         /// The sequence number of the write that persists the candidate's own vote. That vote counts only once durable.
         final long ownVoteWrite;
 
-        private final Map<Long, Quorum.Vote> answers = new HashMap<>();
+        private final Map<Long, Quorum.Vote> votes = new HashMap<>();
 
         Candidate(Message.Campaign campaign, long ownVoteWrite) {
             this.campaign = campaign;
@@ -28,11 +28,11 @@ sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Lead
 
         /// Records a vote. Only the first response of each voter counts.
         void record(long voter, Quorum.Vote vote) {
-            answers.putIfAbsent(voter, vote);
+            votes.putIfAbsent(voter, vote);
         }
 
-        Quorum.VoteResult verdict(Membership members) {
-            return members.verdict(voter -> answers.getOrDefault(voter, Quorum.Vote.NONE));
+        Quorum.VoteResult voteResult(Membership members) {
+            return members.voteResult(voter -> votes.getOrDefault(voter, Quorum.Vote.NONE));
         }
     }
 }

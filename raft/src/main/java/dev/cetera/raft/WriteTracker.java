@@ -18,12 +18,12 @@ final class WriteTracker {
     private static final class Outstanding {
         final long sequence;
         final long commit;
-        long promises;
+        long durableIndex;
 
-        Outstanding(long sequence, long commit, long promises) {
+        Outstanding(long sequence, long commit, long durableIndex) {
             this.sequence = sequence;
             this.commit = commit;
-            this.promises = promises;
+            this.durableIndex = durableIndex;
         }
     }
 
@@ -67,10 +67,10 @@ final class WriteTracker {
     ///
     /// Applied entries are never withheld, although the change that led to two voters did not wait for durability.
     /// Otherwise a member that is two configurations behind could be elected as a second leader.
-    long sureCommit(Membership members, Log log) {
-        long sure = Math.max(durableCommit, log.applied());
-        boolean waits = members.isPair() && log.changesConfiguration(sure + 1, log.committed());
-        return waits ? Math.min(sure, log.committed()) : log.committed();
+    long safeCommit(Membership members, Log log) {
+        long safe = Math.max(durableCommit, log.applied());
+        boolean withhold = members.hasTwoVoters() && log.hasConfChange(safe + 1, log.committed());
+        return withhold ? Math.min(safe, log.committed()) : log.committed();
     }
 
     /// Returns the hard state of the last issued write.
@@ -94,17 +94,17 @@ final class WriteTracker {
     }
 
     /// Records that the log was truncated from `index` on.
-    void overwrittenFrom(long index) {
+    void truncatedFrom(long index) {
         for (var write : outstanding) {
-            write.promises = Math.min(write.promises, index - 1);
+            write.durableIndex = Math.min(write.durableIndex, index - 1);
         }
         written = Math.min(written, index - 1);
         durable = Math.min(durable, index - 1);
     }
 
     /// Records that a snapshot has replaced the log. Only the previously committed entries still count as durable.
-    void replacedBy(SnapshotMeta snapshot, long committedBefore) {
-        overwrittenFrom(committedBefore + 1);
+    void restored(SnapshotMeta snapshot, long committedBefore) {
+        truncatedFrom(committedBefore + 1);
         written = snapshot.index();
     }
 
@@ -123,7 +123,7 @@ final class WriteTracker {
         }
         while (!outstanding.isEmpty() && outstanding.getFirst().sequence <= done.sequence()) {
             var write = outstanding.removeFirst();
-            durable = Math.max(durable, write.promises);
+            durable = Math.max(durable, write.durableIndex);
             durableCommit = Math.max(durableCommit, write.commit);
         }
     }

@@ -32,7 +32,7 @@ final class LogTest {
                 log.append(entry(1, index));
             }
             log.commitTo(count);
-            log.handOut(count, Long.MAX_VALUE);
+            log.nextCommittedEntries(count, Long.MAX_VALUE);
             log.appliedTo(count);
             log.compact(random.nextInt(count));
             long snapshot = random.nextInt(count + 1);
@@ -46,7 +46,7 @@ final class LogTest {
                         .findFirst()
                         .orElseThrow();
             }
-            assertThat(Math.max(base, log.dispensableBehind(snapshot, keepEntries, keepBytes)))
+            assertThat(Math.max(base, log.compactionIndex(snapshot, keepEntries, keepBytes)))
                     .as("seed " + seed)
                     .isEqualTo(obvious);
         }
@@ -79,9 +79,9 @@ final class LogTest {
                     }
                     default -> {
                         log.commitTo(log.committed() + (last - log.committed()) / 2);
-                        var out = log.handOut(last, 1 + random.nextInt(1000));
+                        var out = log.nextCommittedEntries(last, 1 + random.nextInt(1000));
                         out.forEach(entry -> assertThat(entry).isEqualTo(tree.get(entry.index())));
-                        log.appliedTo(log.handed());
+                        log.appliedTo(log.applying());
                         log.compact(Math.max(0, log.applied() - random.nextInt(50)));
                         tree.headMap(log.base(), true).clear();
                     }

@@ -47,7 +47,7 @@ final class MembershipTest {
 
     @Test
     void withoutVotersNothingIsReached() {
-        assertThat(new Membership(ConfState.NONE).reached(id -> 5)).isZero();
+        assertThat(new Membership(ConfState.NONE).quorumValue(id -> 5)).isZero();
     }
 
     private static ConfState changed(Membership members, String changes) {

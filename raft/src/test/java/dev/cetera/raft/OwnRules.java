@@ -156,7 +156,7 @@ final class OwnRules implements FakeCluster.Observer {
     }
 
     private static boolean isQuorum(FakeMember member, LongPredicate counts) {
-        return members(member).verdict(id -> counts.test(id) ? Quorum.Vote.YES : Quorum.Vote.NO)
+        return members(member).voteResult(id -> counts.test(id) ? Quorum.Vote.YES : Quorum.Vote.NO)
                 == Quorum.VoteResult.WON;
     }
 
@@ -167,7 +167,7 @@ final class OwnRules implements FakeCluster.Observer {
     }
 
     private void checkAnnouncedCommit(FakeMember leader, long commit) {
-        if (members(leader).isPair()) {
+        if (members(leader).hasTwoVoters()) {
             assertThat(unappliedChanges(leader, commit))
                     .as("changes that %s announces before its commit index is durable", leader.id)
                     .isLessThanOrEqualTo(unappliedChanges(leader, leader.hardState.commit()));
@@ -195,8 +195,9 @@ final class OwnRules implements FakeCluster.Observer {
         }
         var leadership = leadership(before);
         var oldest = member.outstanding.peekFirst();
-        long write =
-                oldest == null || members.isAlone(member.id) ? 0 : oldest.done().sequence();
+        long write = oldest == null || members.isOnlyVoter(member.id)
+                ? 0
+                : oldest.done().sequence();
         leadership.stalledTicks = write != 0 && write == leadership.oldestWrite ? leadership.stalledTicks + 1 : 0;
         leadership.oldestWrite = write;
         leadership.ticks++;

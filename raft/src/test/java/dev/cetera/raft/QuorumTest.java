@@ -21,7 +21,7 @@ final class QuorumTest {
             for (long id : members.all()) {
                 acked.put(id, (long) random.nextInt(8));
             }
-            assertThat(members.reached(id -> acked.getOrDefault(id, 0L)))
+            assertThat(members.quorumValue(id -> acked.getOrDefault(id, 0L)))
                     .as("seed %d: %s %s", seed, members.conf(), acked)
                     .isEqualTo(obviouslyReached(members.conf(), acked));
         }
@@ -57,7 +57,7 @@ final class QuorumTest {
                 var possible = Quorum.Vote.values();
                 answers.put(id, possible[random.nextInt(possible.length)]);
             }
-            assertThat(members.verdict(id -> answers.getOrDefault(id, Quorum.Vote.NONE)))
+            assertThat(members.voteResult(id -> answers.getOrDefault(id, Quorum.Vote.NONE)))
                     .as("seed %d: %s %s", seed, members.conf(), answers)
                     .isEqualTo(obviousVerdict(members.conf(), answers));
         }

@@ -15,9 +15,9 @@ final class WriteTrackerTest {
     void aReceiptForAnOverwrittenEntryProvesNothing() {
         var writeTracker = new WriteTracker(HardState.NONE, 4);
         var first = writeTracker.issue(STATE, 5);
-        writeTracker.overwrittenFrom(5);
+        writeTracker.truncatedFrom(5);
         var second = writeTracker.issue(STATE, 5);
-        writeTracker.overwrittenFrom(5);
+        writeTracker.truncatedFrom(5);
         var third = writeTracker.issue(STATE, 5);
 
         writeTracker.persisted(first);
@@ -70,7 +70,7 @@ final class WriteTrackerTest {
                         if (!log.isEmpty()) {
                             int index = 1 + random.nextInt(log.size());
                             log.subList(index - 1, log.size()).clear();
-                            writeTracker.overwrittenFrom(index);
+                            writeTracker.truncatedFrom(index);
                             log.add(unique++);
                         }
                     }

@@ -26,7 +26,7 @@ public final class Bolt implements Closeable {
     private final OpenFile file;
     private final FileLength fileLength;
     private final PageWriter out;
-    private final Semaphore writersPlace = new Semaphore(1);
+    private final Semaphore writeLock = new Semaphore(1);
 
     private volatile CommitVersion newest;
     private volatile boolean closed;
@@ -53,7 +53,7 @@ public final class Bolt implements Closeable {
         this.out = new PageWriter(file.file());
         this.newest = newest;
         this.freelist = freelist;
-        countFree();
+        updateFreeBytes();
     }
 
     /// Opens and locks the file, creating it if it does not exist.
@@ -69,17 +69,17 @@ public final class Bolt implements Closeable {
                 throw new LockedException(path);
             }
             NewFile.createUnlessUsed(opened.file(), options.pageSize());
-            var meta = soundMeta(opened, path);
+            var meta = readValidMeta(opened, path);
             mapping = Mapping.of(opened, opened.file().size());
             var newest = new CommitVersion(path, meta, mapping);
-            var free = free(newest.pages(), meta);
+            var free = findFreePages(newest.pages(), meta);
             var bolt = new Bolt(path, options, opened, newest, new Freelist(free));
             // After a kill or a failed sync, the meta page just read may exist only in the page cache. Rewrite and sync
             // it before the pages that its commit freed are reused. Also sync the directory entry, in case the file is
             // new.
             bolt.writeMeta(meta);
             opened.file().sync();
-            syncName(disk, opened.file());
+            syncParentDirectory(disk, opened.file());
             done = true;
             return bolt;
         } finally {
@@ -92,7 +92,7 @@ public final class Bolt implements Closeable {
         }
     }
 
-    private static void syncName(Disk disk, DiskFile file) throws IOException {
+    private static void syncParentDirectory(Disk disk, DiskFile file) throws IOException {
         var directory = file.path().toAbsolutePath().getParent();
         if (directory != null) {
             disk.syncDirectory(directory);
@@ -101,7 +101,7 @@ public final class Bolt implements Closeable {
 
     /// Returns the unreachable pages. A stored freelist is not trusted: if it listed a page in use, that page's
     /// data would be overwritten.
-    private static BitSet free(Pages pages, Meta meta) throws CorruptionException {
+    private static BitSet findFreePages(Pages pages, Meta meta) throws CorruptionException {
         var free = ReachablePages.free(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
             // The freelist's own pages are in use until the next commit frees them.
@@ -122,7 +122,7 @@ public final class Bolt implements Closeable {
     public static ReadTx view(Disk disk, Path path) throws IOException {
         var opened = new OpenFile(disk.open(path, OpenMode.READ));
         try {
-            var meta = soundMeta(opened, path);
+            var meta = readValidMeta(opened, path);
             return new ReadTx(new CommitVersion(path, meta, Mapping.of(opened, meta.bytes())));
         } finally {
             // The mapping holds its own reference to the file.
@@ -130,7 +130,7 @@ public final class Bolt implements Closeable {
         }
     }
 
-    private static Meta soundMeta(OpenFile opened, Path path) throws IOException {
+    private static Meta readValidMeta(OpenFile opened, Path path) throws IOException {
         var meta = MetaPages.read(opened.file());
         long size = opened.file().size();
         if (meta.highWater() < Pages.FIRST || meta.highWater() > Freelist.END || meta.bytes() > size) {
@@ -153,12 +153,12 @@ public final class Bolt implements Closeable {
 
     /// The number of open read transactions; approximate while a commit is in progress.
     public int openReadTransactions() {
-        int users = newest.users();
+        int references = newest.refCount();
         for (var version : older) {
-            users += version.users();
+            references += version.refCount();
         }
         // Exclude the newest version's own reference, and the writer's reference to its base version.
-        return Math.max(0, users - 1 - (writersPlace.availablePermits() == 0 ? 1 : 0));
+        return Math.max(0, references - 1 - (writeLock.availablePermits() == 0 ? 1 : 0));
     }
 
     /// Returns whether a write transaction can begin. Returns false once the database is closed or a failed commit
@@ -171,20 +171,20 @@ public final class Bolt implements Closeable {
     ///
     /// @throws IOException if an earlier commit has left the file's state unknown
     public WriteTx write() throws IOException {
-        writersPlace.acquireUninterruptibly();
+        writeLock.acquireUninterruptibly();
         boolean begun = false;
         try {
             checkOpen();
             if (failure != null) {
                 throw new IOException("an earlier commit failed: " + path, failure);
             }
-            releaseUnseen();
+            releasePendingPages();
             newest.retain();
             begun = true;
             return new WriteTx(this, newest);
         } finally {
             if (!begun) {
-                writersPlace.release();
+                writeLock.release();
             }
         }
     }
@@ -194,7 +194,7 @@ public final class Bolt implements Closeable {
     /// @return false if there was nothing to do and nothing was written
     public boolean shrink() throws IOException {
         try (var tx = write()) {
-            if (!isTooLong()) {
+            if (!canShrink()) {
                 return false;
             }
             tx.commit();
@@ -203,36 +203,36 @@ public final class Bolt implements Closeable {
     }
 
     /// Returns whether an empty commit would make progress on shrinking the file.
-    private boolean isTooLong() throws IOException {
+    private boolean canShrink() throws IOException {
         var meta = newest.meta();
         long highWater = meta.highWater();
-        return pageRelocator.mayCut()
-                && (highWater - freelist.freeTail(highWater) >= pageRelocator.leastCut(meta.pageSize())
-                        || fileLength.isBeyond(bytesSeen())
+        return pageRelocator.mayTruncate()
+                && (highWater - freelist.freeTail(highWater) >= pageRelocator.minTruncatedPages(meta.pageSize())
+                        || fileLength.isOversized(visibleBytes())
                         || pageRelocator.isDue(meta, freelist.freePages()));
     }
 
     /// Returns the highest high-water mark of all live versions, in bytes. Free pages count too, because a snapshot
     /// copy reads them.
-    private long bytesSeen() {
-        long seen = newest.meta().bytes();
+    private long visibleBytes() {
+        long visible = newest.meta().bytes();
         for (var version : older) {
             if (version.isAlive()) {
-                seen = Math.max(seen, version.meta().bytes());
+                visible = Math.max(visible, version.meta().bytes());
             }
         }
-        return seen;
+        return visible;
     }
 
     /// Frees the pending pages that are no longer visible to any reader.
-    private void releaseUnseen() {
+    private void releasePendingPages() {
         older.removeIf(version -> !version.isAlive());
         freelist.release(
                 older.isEmpty() ? newest.meta().txid() : older.getFirst().meta().txid());
-        countFree();
+        updateFreeBytes();
     }
 
-    private void countFree() {
+    private void updateFreeBytes() {
         freeBytes = freelist.freePages() * newest.meta().pageSize();
     }
 
@@ -254,7 +254,7 @@ public final class Bolt implements Closeable {
         Mapping mapping = null;
         var progress = Progress.NOTHING_SYNCED;
         try {
-            fileLength.cut(bytesSeen());
+            fileLength.truncateExcess(visibleBytes());
             Runnable moved = () -> {};
             if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
                 moved = pageRelocator.move(tx, freelist);
@@ -266,7 +266,7 @@ public final class Bolt implements Closeable {
             file.file().sync();
             writeMeta(meta);
             file.file().sync();
-            spill.settle(meta.txid());
+            spill.commit(meta.txid());
             moved.run();
             fileLength.committed(base.meta());
             publish(new CommitVersion(path, meta, mapping));
@@ -277,7 +277,7 @@ public final class Bolt implements Closeable {
             }
             throw e;
         } finally {
-            abandon(progress, spill, mapping);
+            rollBackUnlessDone(progress, spill, mapping);
         }
     }
 
@@ -288,12 +288,12 @@ public final class Bolt implements Closeable {
         DONE
     }
 
-    private void abandon(Progress progress, Spill spill, @Nullable Mapping mapping) {
+    private void rollBackUnlessDone(Progress progress, Spill spill, @Nullable Mapping mapping) {
         if (progress == Progress.DONE) {
             return;
         }
         out.reset();
-        spill.undo();
+        spill.rollback();
         if (mapping != null) {
             mapping.release();
         }
@@ -314,15 +314,15 @@ public final class Bolt implements Closeable {
             case STORED -> spill.writeFreelist();
             case NOT_STORED -> Meta.NO_FREELIST;
         };
-        if (pageRelocator.mayCut()) {
-            spill.lowerHighWater(pageRelocator.leastCut(old.pageSize()));
+        if (pageRelocator.mayTruncate()) {
+            spill.lowerHighWater(pageRelocator.minTruncatedPages(old.pageSize()));
         }
         return new Meta(old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid());
     }
 
     /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.
     private Mapping mappingFor(Meta meta) throws IOException {
-        long size = fileLength.reach(meta.bytes());
+        long size = fileLength.growTo(meta.bytes());
         // The mapping may be longer than the file if the excess is never read. It covers the file as that grows again.
         return meta.bytes() <= newest.pages().map().byteSize()
                 ? newest.mapping().retain()
@@ -340,13 +340,13 @@ public final class Bolt implements Closeable {
         newest = version;
         older.addLast(replaced);
         replaced.release();
-        countFree();
+        updateFreeBytes();
     }
 
     /// Releases the base version and the write lock of a finished [WriteTx].
     void end(CommitVersion base) {
         base.release();
-        writersPlace.release();
+        writeLock.release();
     }
 
     public Path path() {
@@ -360,9 +360,9 @@ public final class Bolt implements Closeable {
 
     /// Returns the number of open transactions. The result is approximate while transactions begin or end.
     public int transactions() {
-        int open = newest.users() - 1; // the newest version holds a reference to itself
+        int open = newest.refCount() - 1; // the newest version holds a reference to itself
         for (var version : older) {
-            open += version.users();
+            open += version.refCount();
         }
         return open;
     }
@@ -376,7 +376,7 @@ public final class Bolt implements Closeable {
     /// open.
     @Override
     public void close() throws IOException {
-        writersPlace.acquireUninterruptibly();
+        writeLock.acquireUninterruptibly();
         try {
             if (!closed) {
                 closed = true;
@@ -384,7 +384,7 @@ public final class Bolt implements Closeable {
                 file.release();
             }
         } finally {
-            writersPlace.release();
+            writeLock.release();
         }
     }
 }

@@ -77,7 +77,7 @@ final class BranchNode extends Node {
     }
 
     @Override
-    int minimum() {
+    int minKeys() {
         return 2;
     }
 
@@ -88,7 +88,7 @@ final class BranchNode extends Node {
         System.arraycopy(children, i + 1, children, i, count - i);
         System.arraycopy(loaded, i + 1, loaded, i, count - i);
         loaded[count] = null;
-        shrunk = true;
+        unbalanced = true;
     }
 
     @Override

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// Confined to one thread.
 final class Checker {
     /// Limits the report for a badly corrupted file.
-    private static final int MOST_FINDINGS = 10_000;
+    private static final int MAX_FINDINGS = 10_000;
 
     /// The length to which a key is truncated in a finding.
-    private static final int SHOWN_KEY_BYTES = 256;
+    private static final int MAX_PRINTED_KEY_BYTES = 256;
 
     private final Pages pages;
     private final List<String> findings = new ArrayList<>();
@@ -32,10 +32,10 @@ final class Checker {
     static List<String> check(Pages pages, Meta meta, long @Nullable [] free) {
         var checker = new Checker(pages);
         if (free != null) {
-            checker.takeFree(free);
+            checker.markFree(free);
         }
         if (meta.freelist() != Meta.NO_FREELIST) {
-            checker.take(meta.freelist(), checker.runOrOne(meta.freelist()));
+            checker.markReachable(meta.freelist(), checker.runOrOne(meta.freelist()));
         }
         checker.visit(meta.root(), null, null, 0);
         if (free != null) {
@@ -48,7 +48,7 @@ final class Checker {
         return checker.findings;
     }
 
-    private void takeFree(long[] free) {
+    private void markFree(long[] free) {
         for (long page : free) {
             if (page < Pages.FIRST || page >= pages.highWater()) {
                 findings.add("page " + Long.toUnsignedString(page) + ": out of bounds: " + pages.highWater());
@@ -70,23 +70,23 @@ final class Checker {
     }
 
     /// Marks a run of pages as reachable. Returns false if it is out of bounds or was already reached.
-    private boolean take(long number, long run) {
+    private boolean markReachable(long number, long run) {
         if (number < Pages.FIRST || number >= pages.highWater() || run > pages.highWater() - number) {
             findings.add("page " + Long.toUnsignedString(number) + ": out of bounds: " + pages.highWater());
             return false;
         }
-        boolean first = true;
-        for (int page = (int) number; page < number + run && findings.size() < MOST_FINDINGS; page++) {
+        boolean firstVisit = true;
+        for (int page = (int) number; page < number + run && findings.size() < MAX_FINDINGS; page++) {
             if (reachable.get(page)) {
                 findings.add("page " + page + ": multiple references");
-                first = false;
+                firstVisit = false;
             }
             reachable.set(page);
             if (freed.get(page)) {
                 findings.add("page " + page + ": reachable freed");
             }
         }
-        return first;
+        return firstVisit;
     }
 
     /// Checks the subtree at a page.
@@ -95,12 +95,12 @@ final class Checker {
     /// @param to the exclusive upper bound of its keys, or null if unbounded
     private void visit(long number, byte @Nullable [] from, byte @Nullable [] to, int depth) {
         if (number < Pages.FIRST || number >= pages.highWater()) {
-            take(number, 1);
+            markReachable(number, 1);
             return;
         }
         try {
             pages.checkDepth(depth);
-            if (take(number, pages.runBytes(number) / pages.pageSize())) {
+            if (markReachable(number, pages.runBytes(number) / pages.pageSize())) {
                 visitElements(pages.page(number), number, from, to, depth);
             }
         } catch (CorruptionException e) {
@@ -112,7 +112,7 @@ final class Checker {
             throws CorruptionException {
         byte[] previous = from;
         long end = page.contentBegin();
-        for (int i = 0; i < page.count() && findings.size() < MOST_FINDINGS; i++) {
+        for (int i = 0; i < page.count() && findings.size() < MAX_FINDINGS; i++) {
             end = page.contentEnd(i, end);
             var key = page.key(i);
             checkOrder(page, number, i, key, previous, to);
@@ -150,6 +150,6 @@ final class Checker {
     }
 
     private static String hex(byte[] key) {
-        return HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_KEY_BYTES));
+        return HexFormat.of().formatHex(key, 0, Math.min(key.length, MAX_PRINTED_KEY_BYTES));
     }
 }

@@ -9,7 +9,7 @@ final class CommitVersion {
     private final Meta meta;
     private final Pages pages;
     private final Mapping mapping;
-    private final AtomicInteger users = new AtomicInteger(1);
+    private final AtomicInteger refCount = new AtomicInteger(1);
 
     /// Takes ownership of one reference to the mapping. The version starts with a reference count of one.
     CommitVersion(Path path, Meta meta, Mapping mapping) {
@@ -33,30 +33,30 @@ final class CommitVersion {
     /// Increments the reference count. Returns false if it has already dropped to zero.
     boolean retain() {
         while (true) {
-            int now = users.get();
-            if (now == 0) {
+            int current = refCount.get();
+            if (current == 0) {
                 return false;
             }
-            if (users.compareAndSet(now, now + 1)) {
+            if (refCount.compareAndSet(current, current + 1)) {
                 return true;
             }
         }
     }
 
     void release() {
-        int left = users.decrementAndGet();
-        if (left == 0) {
+        int remaining = refCount.decrementAndGet();
+        if (remaining == 0) {
             mapping.release();
-        } else if (left < 0) {
+        } else if (remaining < 0) {
             throw new IllegalStateException("closed twice");
         }
     }
 
     boolean isAlive() {
-        return users.get() > 0;
+        return refCount.get() > 0;
     }
 
-    int users() {
-        return users.get();
+    int refCount() {
+        return refCount.get();
     }
 }

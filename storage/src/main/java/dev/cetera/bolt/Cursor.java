@@ -39,7 +39,7 @@ public final class Cursor {
         depth = 0;
         push(root, 0);
         descend(Direction.UP);
-        return settle(Direction.UP);
+        return moveToValidElement(Direction.UP);
     }
 
     /// Moves to the last key. Returns false if the bucket is empty.
@@ -47,27 +47,27 @@ public final class Cursor {
         depth = 0;
         push(root, root.count() - 1);
         descend(Direction.DOWN);
-        return settle(Direction.DOWN);
+        return moveToValidElement(Direction.DOWN);
     }
 
     /// Moves to the first key greater than or equal to `key`. Returns false if there is none.
     public boolean seek(byte[] key) throws CorruptionException {
-        goTo(key);
-        return settle(Direction.UP);
+        search(key);
+        return moveToValidElement(Direction.UP);
     }
 
     /// Like [Bucket#get], but also moves the cursor as [#seek] does. A lookup near the previous one searches only a
     /// page or two.
     public byte @Nullable [] get(byte[] key) throws CorruptionException {
-        boolean there = goTo(key);
-        return settle(Direction.UP) && there && !isBucket() ? value() : null;
+        boolean found = search(key);
+        return moveToValidElement(Direction.UP) && found && !isBucket() ? value() : null;
     }
 
     /// Positions the path at the key or its insertion point, starting from the deepest current page whose range
     /// contains the key.
     ///
     /// @return whether the key exists
-    private boolean goTo(byte[] key) throws CorruptionException {
+    private boolean search(byte[] key) throws CorruptionException {
         while (depth > 1 && !path[depth - 1].spans(key)) {
             depth--;
         }
@@ -90,7 +90,7 @@ public final class Cursor {
             case AFTER_LAST -> false;
             case ON_KEY -> {
                 index[depth - 1]++;
-                yield settle(Direction.UP);
+                yield moveToValidElement(Direction.UP);
             }
         };
     }
@@ -103,7 +103,7 @@ public final class Cursor {
             case AFTER_LAST -> last();
             case ON_KEY -> {
                 index[depth - 1]--;
-                yield settle(Direction.DOWN);
+                yield moveToValidElement(Direction.DOWN);
             }
         };
     }
@@ -156,15 +156,15 @@ public final class Cursor {
     }
 
     /// Moves to the nearest non-empty leaf if the index is outside the current one. Returns false if there is none.
-    private boolean settle(Direction direction) throws CorruptionException {
-        while (outside()) {
+    private boolean moveToValidElement(Direction direction) throws CorruptionException {
+        while (isOutOfRange()) {
             depth--;
             if (depth == 0) {
                 position = direction == Direction.UP ? Position.AFTER_LAST : Position.BEFORE_FIRST;
                 return false;
             }
             index[depth - 1] += direction == Direction.UP ? 1 : -1;
-            if (!outside()) {
+            if (!isOutOfRange()) {
                 descend(direction);
             }
         }
@@ -172,7 +172,7 @@ public final class Cursor {
         return true;
     }
 
-    private boolean outside() {
+    private boolean isOutOfRange() {
         int i = index[depth - 1];
         return i < 0 || i >= path[depth - 1].count();
     }

@@ -7,35 +7,35 @@ import java.io.IOException;
 /// serve as the fallback for the other, and of every version that still has readers. The file grows and is truncated to
 /// the same rounded sizes. Guarded by the write lock of [Bolt].
 final class FileLength {
-    private static final long SMALLEST_FILE = 32 << 10;
+    private static final long MIN_FILE_BYTES = 32 << 10;
 
     /// The size up to which the file grows by doubling.
-    private static final long DOUBLING_END = 16 << 20;
+    private static final long MAX_DOUBLING_BYTES = 16 << 20;
 
     /// The cap on the growth step of a larger file, which is about an eighth of its size. Steps are large because
     /// each needs a new mapping, into which all pages in use must be faulted again.
-    private static final long LARGEST_STEP = 1 << 30;
+    private static final long MAX_GROWTH_BYTES = 1 << 30;
 
     private final DiskFile file;
-    private final ShrinkPolicy how;
+    private final ShrinkPolicy policy;
 
     /// The length that the older meta page requires. That page is not inspected at open, so this starts at the file
     /// size.
     private long olderMetaBytes;
 
     /// Whether the last truncation stopped before reaching the rounded target size.
-    private boolean cutting;
+    private boolean truncating;
 
-    FileLength(DiskFile file, ShrinkPolicy how) throws IOException {
+    FileLength(DiskFile file, ShrinkPolicy policy) throws IOException {
         this.file = file;
-        this.how = how;
+        this.policy = policy;
         olderMetaBytes = file.size();
     }
 
     /// Grows the file to at least `bytes`.
     ///
     /// @return the file size
-    long reach(long bytes) throws IOException {
+    long growTo(long bytes) throws IOException {
         long size = file.size();
         if (size < bytes) {
             size = rounded(bytes);
@@ -45,17 +45,17 @@ final class FileLength {
     }
 
     /// Returns whether the file is worth truncating, given the length that its readers need.
-    boolean isBeyond(long seen) throws IOException {
-        return file.size() - rounded(seen) >= (cutting ? 1 : Math.max(1, how.leastFreeBytes()));
+    boolean isOversized(long visibleBytes) throws IOException {
+        return file.size() - rounded(visibleBytes) >= (truncating ? 1 : Math.max(1, policy.leastFreeBytes()));
     }
 
     /// Truncates one step of the excess that no reader or meta page references, if there is enough of it. Both meta
     /// pages are durable at this point, so a crash cannot bring back an earlier commit.
-    void cut(long seen) throws IOException {
-        long needed = Math.max(seen, olderMetaBytes);
-        if (how.bytesPerCut() > 0 && isBeyond(needed)) {
-            file.truncate(Math.max(rounded(needed), file.size() - how.bytesPerCut()));
-            cutting = file.size() > rounded(needed);
+    void truncateExcess(long visibleBytes) throws IOException {
+        long needed = Math.max(visibleBytes, olderMetaBytes);
+        if (policy.bytesPerCut() > 0 && isOversized(needed)) {
+            file.truncate(Math.max(rounded(needed), file.size() - policy.bytesPerCut()));
+            truncating = file.size() > rounded(needed);
         }
     }
 
@@ -65,10 +65,10 @@ final class FileLength {
     }
 
     private static long rounded(long needed) {
-        if (needed <= DOUBLING_END) {
-            return Math.max(SMALLEST_FILE, Long.highestOneBit(needed - 1) << 1);
+        if (needed <= MAX_DOUBLING_BYTES) {
+            return Math.max(MIN_FILE_BYTES, Long.highestOneBit(needed - 1) << 1);
         }
-        long step = Math.clamp(Long.highestOneBit(needed) >> 3, DOUBLING_END, LARGEST_STEP);
+        long step = Math.clamp(Long.highestOneBit(needed) >> 3, MAX_DOUBLING_BYTES, MAX_GROWTH_BYTES);
         return (needed / step + 1) * step;
     }
 }

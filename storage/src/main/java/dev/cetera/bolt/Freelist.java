@@ -28,7 +28,7 @@ final class Freelist {
     private int lowest;
 
     /// The shortest run length for which allocation has failed since pages were last returned.
-    private int tooLong = Integer.MAX_VALUE;
+    private int failedRunLength = Integer.MAX_VALUE;
 
     Freelist(BitSet free) {
         this.free = free;
@@ -55,7 +55,7 @@ final class Freelist {
     ///
     /// @return the ID of its first page, or -1 if there is none
     long allocate(int pages) {
-        if (pages >= tooLong) {
+        if (pages >= failedRunLength) {
             return -1;
         }
         for (int from = free.nextSetBit(lowest); from >= 0; ) {
@@ -70,7 +70,7 @@ final class Freelist {
             }
             from = free.nextSetBit(end);
         }
-        tooLong = pages;
+        failedRunLength = pages;
         return -1;
     }
 
@@ -79,7 +79,7 @@ final class Freelist {
         free.set((int) run.first, (int) run.first + run.pages);
         freePages += run.pages;
         lowest = (int) Math.min(lowest, run.first);
-        tooLong = Integer.MAX_VALUE;
+        failedRunLength = Integer.MAX_VALUE;
     }
 
     /// Returns the first page of the free run that ends at `end`, or `end` if there is no such run. Pending pages
@@ -89,13 +89,13 @@ final class Freelist {
     }
 
     /// Removes a run of free pages that is no longer part of the file. [#putBack] undoes this.
-    void forget(Run tail) {
+    void removeTail(Run tail) {
         free.clear((int) tail.first, (int) tail.first + tail.pages);
         freePages -= tail.pages;
     }
 
     /// Marks the runs freed by transaction `txid` as pending.
-    void giveUp(long txid, List<Run> runs) {
+    void addPending(long txid, List<Run> runs) {
         if (!runs.isEmpty()) {
             pending.computeIfAbsent(txid, _ -> new ArrayList<>()).addAll(runs);
             pendingPages += runs.stream().mapToLong(Run::pages).sum();
@@ -104,8 +104,8 @@ final class Freelist {
 
     /// Frees the pending pages of all transactions up to and including the oldest one that is still visible to a
     /// reader.
-    void release(long oldestSeen) {
-        while (!pending.isEmpty() && pending.firstKey() <= oldestSeen) {
+    void release(long oldestVisibleTxid) {
+        while (!pending.isEmpty() && pending.firstKey() <= oldestVisibleTxid) {
             for (var run : pending.pollFirstEntry().getValue()) {
                 pendingPages -= run.pages;
                 putBack(run);

@@ -55,7 +55,7 @@ final class LeafNode extends Node {
     }
 
     @Override
-    int minimum() {
+    int minKeys() {
         return 1;
     }
 
@@ -97,7 +97,7 @@ final class LeafNode extends Node {
         System.arraycopy(flags, i + 1, flags, i, count - i);
         // Drop the reference, which would otherwise keep the value alive until the commit.
         values[count] = NO_VALUE;
-        shrunk = true;
+        unbalanced = true;
     }
 
     @Override

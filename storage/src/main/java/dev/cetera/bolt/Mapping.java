@@ -13,7 +13,7 @@ final class Mapping {
     private final OpenFile file;
     private final Arena arena;
     private final MemorySegment segment;
-    private final AtomicInteger users = new AtomicInteger(1);
+    private final AtomicInteger refCount = new AtomicInteger(1);
 
     private Mapping(OpenFile file, Arena arena, MemorySegment segment) {
         this.file = file;
@@ -42,12 +42,12 @@ final class Mapping {
     }
 
     Mapping retain() {
-        users.incrementAndGet();
+        refCount.incrementAndGet();
         return this;
     }
 
     void release() {
-        if (users.decrementAndGet() == 0) {
+        if (refCount.decrementAndGet() == 0) {
             arena.close();
             file.release();
         }
@@ -56,7 +56,7 @@ final class Mapping {
     /// The file, kept open while the [Bolt] or a mapping references it. Thread-safe through an atomic reference count.
     static final class OpenFile {
         private final DiskFile file;
-        private final AtomicInteger users = new AtomicInteger(1);
+        private final AtomicInteger refCount = new AtomicInteger(1);
 
         OpenFile(DiskFile file) {
             this.file = file;
@@ -67,11 +67,11 @@ final class Mapping {
         }
 
         private void retain() {
-            users.incrementAndGet();
+            refCount.incrementAndGet();
         }
 
         void release() {
-            if (users.decrementAndGet() == 0) {
+            if (refCount.decrementAndGet() == 0) {
                 try {
                     file.close();
                 } catch (IOException e) {

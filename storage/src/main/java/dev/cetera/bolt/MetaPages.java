@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Selects the newest valid meta page of a file.
 final class MetaPages {
     /// The first page size to try when searching for the second meta page, if the first one is invalid.
-    private static final int SMALLEST_PAGE = 1024;
+    private static final int MIN_PAGE_SIZE = 1024;
 
     private static final int PAGE_SIZES = 15;
 
@@ -19,13 +19,13 @@ final class MetaPages {
     ///
     /// @throws CorruptionException with the first page's error if neither is valid
     static Meta read(DiskFile file) throws IOException {
-        if (file.size() < 2L * SMALLEST_PAGE) {
+        if (file.size() < 2L * MIN_PAGE_SIZE) {
             throw new CorruptionException(file.path(), -1, "file size too small");
         }
         return switch (readAt(file, 0)) {
             case Meta.Decoded.Valid(var first) -> newer(first, readAt(file, first.pageSize()));
             case Meta.Decoded.Invalid(var reason) -> {
-                var second = second(file);
+                var second = findSecond(file);
                 if (second == null) {
                     throw new CorruptionException(file.path(), 0, reason);
                 }
@@ -38,9 +38,9 @@ final class MetaPages {
         return other instanceof Meta.Decoded.Valid(var second) && second.txid() > first.txid() ? second : first;
     }
 
-    private static @Nullable Meta second(DiskFile file) throws IOException {
+    private static @Nullable Meta findSecond(DiskFile file) throws IOException {
         for (int i = 0; i < PAGE_SIZES; i++) {
-            int pageSize = SMALLEST_PAGE << i;
+            int pageSize = MIN_PAGE_SIZE << i;
             if (readAt(file, pageSize) instanceof Meta.Decoded.Valid(var meta) && meta.pageSize() == pageSize) {
                 return meta;
             }

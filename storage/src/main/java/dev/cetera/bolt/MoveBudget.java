@@ -5,43 +5,43 @@ import org.jspecify.annotations.Nullable;
 /// Limits which pages, and how many, the [PageRelocator] moves in one commit. Confined to one thread.
 final class MoveBudget {
     /// The maximum number of branch elements scanned. This is about 300 pages, which may have to be read from disk.
-    private static final int MOST_LOOKS = 1 << 15;
+    private static final int MAX_SCANNED = 1 << 15;
 
     /// The maximum number of pages with overflow. Each may require a scan of the whole freelist.
-    private static final int MOST_RUNS = 32;
+    private static final int MAX_RUNS = 32;
 
     private final Freelist freelist;
     private final long target;
-    private final long mostPages;
+    private final long maxPages;
     private int pages;
     private int runs;
-    private int looks;
+    private int scanned;
     private @Nullable Freelist trial;
 
-    MoveBudget(Freelist freelist, long target, long mostPages) {
+    MoveBudget(Freelist freelist, long target, long maxPages) {
         this.freelist = freelist;
         this.target = target;
-        this.mostPages = mostPages;
+        this.maxPages = maxPages;
     }
 
     /// Returns whether a page is at or beyond the target and should be moved.
-    boolean isBeyond(long number) {
+    boolean isBeyondTarget(long number) {
         return number >= target;
     }
 
     /// Counts a scanned element. Returns false once the limit is exceeded.
-    boolean look() {
-        return looks++ < MOST_LOOKS;
+    boolean tryScan() {
+        return scanned++ < MAX_SCANNED;
     }
 
     /// Returns whether a run of pages must wait for a later commit. The first run never does, whatever its size.
-    boolean isLeft(int run) {
-        return (pages > 0 && pages + run > mostPages) || (run > 1 && runs == MOST_RUNS);
+    boolean mustDefer(int run) {
+        return (pages > 0 && pages + run > maxPages) || (run > 1 && runs == MAX_RUNS);
     }
 
     /// Reserves space for a page and its overflow pages. Returns false if no free run below the target is long
     /// enough. A single page always fits.
-    boolean take(int run) {
+    boolean tryReserve(int run) {
         if (run > 1) {
             if (trial == null) {
                 trial = freelist.trial();

@@ -16,7 +16,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     int count;
 
     /// Whether elements were removed, so that the node may need rebalancing.
-    boolean shrunk;
+    boolean unbalanced;
 
     Node(long number, int run, int capacity) {
         this.number = number;
@@ -51,7 +51,7 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     abstract long elementBytes(int i);
 
     /// Returns the element count at or below which the node is underfilled.
-    abstract int minimum();
+    abstract int minKeys();
 
     /// Appends all elements of the next sibling.
     abstract void append(Node next, Pages pages) throws CorruptionException;

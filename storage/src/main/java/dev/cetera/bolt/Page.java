@@ -127,12 +127,12 @@ final class Page implements Elements {
             length += valueLength(i) & 0xffffffffL;
         }
         if (element + pos + length > offset + bytes || keyLength(i) < 0 || (leaf && valueLength(i) < 0)) {
-            throw beyond(i);
+            throw outOfBounds(i);
         }
         return element + pos;
     }
 
-    private CorruptionException beyond(int i) {
+    private CorruptionException outOfBounds(int i) {
         return pages.corrupt(element(i), "element " + i + " extends beyond its page");
     }
 
@@ -247,7 +247,7 @@ final class Page implements Elements {
         long from = at + (posAndLength & 0xffffffffL);
         int length = (int) (posAndLength >>> Integer.SIZE);
         if (length < 0 || from + length > offset + bytes) {
-            throw beyond(index);
+            throw outOfBounds(index);
         }
         int common = Math.min(length, key.length);
         int i = 0;

@@ -15,16 +15,16 @@ import java.util.Arrays;
 final class PageRelocator {
     /// The minimum number of commits between two walks, because moved pages become free only after their readers
     /// finish. The pause doubles after each walk that gained little, as when no free run fits the large pages.
-    private static final int SHORTEST_REST = 4;
+    private static final int MIN_PAUSE_COMMITS = 4;
 
-    private static final int LONGEST_REST = 1 << 15;
+    private static final int MAX_PAUSE_COMMITS = 1 << 15;
 
     /// The target leaves spare space equal to the pages in use divided by this number.
-    private static final int SPARE_PART = 16;
+    private static final int SPARE_DIVISOR = 16;
 
     private static final byte[] BEGIN = {};
 
-    private final ShrinkPolicy how;
+    private final ShrinkPolicy policy;
     private boolean walking;
     private long target;
 
@@ -33,22 +33,22 @@ final class PageRelocator {
 
     private byte[] key = BEGIN;
 
-    private int rest;
-    private int nextRest = SHORTEST_REST;
+    private int pause;
+    private int nextPause = MIN_PAUSE_COMMITS;
     private long expectedEnd = Long.MAX_VALUE;
 
-    PageRelocator(ShrinkPolicy how) {
-        this.how = how;
+    PageRelocator(ShrinkPolicy policy) {
+        this.policy = policy;
     }
 
     /// Returns whether the policy allows truncating the file.
-    boolean mayCut() {
-        return how.bytesPerCut() > 0;
+    boolean mayTruncate() {
+        return policy.bytesPerCut() > 0;
     }
 
     /// Returns the minimum number of trailing free pages for which the high-water mark is lowered.
-    long leastCut(int pageSize) {
-        return Math.max(1, how.leastFreeBytes() / 16 / pageSize);
+    long minTruncatedPages(int pageSize) {
+        return Math.max(1, policy.leastFreeBytes() / 16 / pageSize);
     }
 
     /// Returns whether the next commit should move pages. This advances the walk's state, so call it once per
@@ -56,30 +56,32 @@ final class PageRelocator {
     ///
     /// @param free the number of free pages, excluding pending ones
     boolean isDue(Meta meta, long free) {
-        if (how.bytesPerCommit() == 0) {
+        if (policy.bytesPerCommit() == 0) {
             return false;
         }
-        long wanted = target(meta, free);
+        long newTarget = target(meta, free);
         if (walking) {
-            target = Math.max(target, wanted);
-            if (!pays(meta, target)) {
+            target = Math.max(target, newTarget);
+            if (!isWorthwhile(meta, target)) {
                 walking = false;
-                rest = SHORTEST_REST;
+                pause = MIN_PAUSE_COMMITS;
             }
             return walking;
         }
-        if (rest > 0) {
-            rest--;
+        if (pause > 0) {
+            pause--;
             return false;
         }
         long bytes = free * meta.pageSize();
-        if (bytes < how.leastFreeBytes() || bytes < how.leastFreeShare() * meta.bytes() || !pays(meta, wanted)) {
+        if (bytes < policy.leastFreeBytes()
+                || bytes < policy.leastFreeShare() * meta.bytes()
+                || !isWorthwhile(meta, newTarget)) {
             return false;
         }
-        nextRest = meta.highWater() > expectedEnd ? Math.min(2 * nextRest, LONGEST_REST) : SHORTEST_REST;
-        expectedEnd = (meta.highWater() + wanted) / 2;
+        nextPause = meta.highWater() > expectedEnd ? Math.min(2 * nextPause, MAX_PAUSE_COMMITS) : MIN_PAUSE_COMMITS;
+        expectedEnd = (meta.highWater() + newTarget) / 2;
         walking = true;
-        target = wanted;
+        target = newTarget;
         bucket = BEGIN;
         key = BEGIN;
         return true;
@@ -87,20 +89,20 @@ final class PageRelocator {
 
     private long target(Meta meta, long free) {
         long used = meta.highWater() - free;
-        return used + used / SPARE_PART + 2 * how.bytesPerCommit() / meta.pageSize() + Pages.FIRST;
+        return used + used / SPARE_DIVISOR + 2 * policy.bytesPerCommit() / meta.pageSize() + Pages.FIRST;
     }
 
-    private boolean pays(Meta meta, long end) {
-        return (meta.highWater() - end) * meta.pageSize() >= how.leastFreeBytes() / 2;
+    private boolean isWorthwhile(Meta meta, long end) {
+        return (meta.highWater() - end) * meta.pageSize() >= policy.leastFreeBytes() / 2;
     }
 
     /// Marks the pages that this commit moves.
     ///
     /// @return an action that advances the walk, to be run only if the commit succeeds
     Runnable move(WriteTx tx, Freelist freelist) throws CorruptionException {
-        long pages = how.bytesPerCommit() / tx.base().meta().pageSize();
+        long pages = policy.bytesPerCommit() / tx.base().meta().pageSize();
         var budget = new MoveBudget(freelist, target, pages);
-        tx.top().moveFrom(BEGIN, budget);
+        tx.rootTree().moveFrom(BEGIN, budget);
         for (var name : tx.names().tailSet(bucket)) {
             var from = Arrays.equals(name, bucket) ? key : BEGIN;
             var next = tx.tree(name).moveFrom(from, budget);
@@ -113,7 +115,7 @@ final class PageRelocator {
         }
         return () -> {
             walking = false;
-            rest = nextRest;
+            pause = nextPause;
         };
     }
 }

@@ -46,7 +46,7 @@ public final class ReadTx implements Tx, Closeable {
         var leaf = (Page) Elements.leaf(pages.page(version.meta().root()), pages, name);
         int i = leaf.find(name);
         if (i >= 0 && !leaf.isBucket(i)) {
-            throw pages.corrupt(-1, "found a value instead of bucket " + shown(name));
+            throw pages.corrupt(-1, "found a value instead of bucket " + displayName(name));
         }
         return i < 0 ? null : leaf.bucket(i);
     }
@@ -68,7 +68,9 @@ public final class ReadTx implements Tx, Closeable {
                 byte[] name = cursor.key();
                 if (!names.isEmpty() && Arrays.compareUnsigned(names.getLast(), name) >= 0) {
                     throw pages.corrupt(
-                            -1, "bucket " + shown(name) + " is out of order after bucket " + shown(names.getLast()));
+                            -1,
+                            "bucket " + displayName(name) + " is out of order after bucket "
+                                    + displayName(names.getLast()));
                 }
                 names.add(name);
             }
@@ -76,7 +78,7 @@ public final class ReadTx implements Tx, Closeable {
         return names;
     }
 
-    static String shown(byte[] name) {
+    static String displayName(byte[] name) {
         return new String(name, ISO_8859_1);
     }
 

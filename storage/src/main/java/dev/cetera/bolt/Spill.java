@@ -12,13 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the nodes of one commit as pages, children before parents, on pages that no earlier commit uses. Nothing is
-/// written before [#writeTo]. Every spill must end with [#settle] or [#undo]. Confined to one thread.
+/// written before [#writeTo]. Every spill must end with [#commit] or [#rollback]. Confined to one thread.
 final class Spill {
     /// A node with at most this many elements is never split, whatever its size: each resulting page needs at least
     /// two.
-    private static final int SPLITTABLE = 4;
+    private static final int MAX_UNSPLIT_KEYS = 4;
 
-    private static final int KEPT = 2;
+    private static final int MIN_KEYS_PER_PAGE = 2;
 
     /// A branch element: the first key and the ID of a child page.
     record Piece(byte[] firstKey, long number) {}
@@ -26,17 +26,17 @@ final class Spill {
     /// The contents of one page and its overflow pages: a node's elements from `from` to `to`, or the freelist.
     private record Image(Run place, @Nullable Node node, int from, int to, BitSet freelist) {}
 
-    private static final BitSet NO_LIST = new BitSet();
+    private static final BitSet NO_FREELIST = new BitSet();
 
     private final Freelist freelist;
     private final int pageSize;
     private final List<Run> allocated = new ArrayList<>();
     private final List<Run> freed = new ArrayList<>();
     private final List<Image> images = new ArrayList<>();
-    private @Nullable Run listPlace;
+    private @Nullable Run freelistRun;
 
     /// The trailing free pages that this commit removes from the file.
-    private @Nullable Run cut;
+    private @Nullable Run truncated;
 
     private long highWater;
     private double fill = Tree.DEFAULT_FILL;
@@ -89,21 +89,21 @@ final class Spill {
     private List<Piece> split(Node node) {
         var pieces = new ArrayList<Piece>();
         long target = (long) (pageSize * fill);
-        long rest = node.bytes();
+        long remaining = node.bytes();
         for (int from = 0; from < node.count; ) {
             int to = node.count;
-            if (rest >= pageSize && node.count - from > SPLITTABLE) {
+            if (remaining >= pageSize && node.count - from > MAX_UNSPLIT_KEYS) {
                 long bytes = Page.HEADER;
                 to = from;
-                while (to < node.count - KEPT) {
+                while (to < node.count - MIN_KEYS_PER_PAGE) {
                     long next = node.elementBytes(to);
-                    if (to - from >= KEPT && bytes + next > target) {
+                    if (to - from >= MIN_KEYS_PER_PAGE && bytes + next > target) {
                         break;
                     }
                     bytes += next;
                     to++;
                 }
-                rest -= bytes - Page.HEADER;
+                remaining -= bytes - Page.HEADER;
             }
             pieces.add(image(node, from, to));
             from = to;
@@ -117,7 +117,7 @@ final class Spill {
             bytes += node.elementBytes(i);
         }
         var place = allocate(Math.toIntExact((bytes + pageSize - 1) / pageSize));
-        images.add(new Image(place, node, from, to, NO_LIST));
+        images.add(new Image(place, node, from, to, NO_FREELIST));
         return new Piece(from < to ? node.keys[from] : new byte[0], place.first());
     }
 
@@ -127,17 +127,17 @@ final class Spill {
     long writeFreelist() {
         long listed =
                 freelist.listedPages() + freed.stream().mapToLong(Run::pages).sum();
-        listPlace = allocate(FreelistPage.pagesFor(listed, pageSize));
-        return listPlace.first();
+        freelistRun = allocate(FreelistPage.pagesFor(listed, pageSize));
+        return freelistRun.first();
     }
 
-    /// Lowers the high-water mark past the trailing free pages if there are at least `leastPages`. Must follow all
+    /// Lowers the high-water mark past the trailing free pages if there are at least `minPages`. Must follow all
     /// allocations. No readable commit references a free page, including the previous commit.
-    void lowerHighWater(long leastPages) {
+    void lowerHighWater(long minPages) {
         long end = freelist.freeTail(highWater);
-        if (highWater - end >= leastPages) {
-            cut = new Run(end, Math.toIntExact(highWater - end));
-            freelist.forget(cut);
+        if (highWater - end >= minPages) {
+            truncated = new Run(end, Math.toIntExact(highWater - end));
+            freelist.removeTail(truncated);
             highWater = end;
         }
     }
@@ -174,8 +174,8 @@ final class Spill {
 
     /// Writes all pages in ascending order, coalescing adjacent ones.
     void writeTo(PageWriter out) throws IOException {
-        if (listPlace != null) {
-            images.add(new Image(listPlace, null, 0, 0, freelist.listed(freed)));
+        if (freelistRun != null) {
+            images.add(new Image(freelistRun, null, 0, 0, freelist.listed(freed)));
         }
         images.sort(Comparator.comparingLong(image -> image.place.first()));
         for (var image : images) {
@@ -220,15 +220,15 @@ final class Spill {
     }
 
     /// Completes a successful commit. The pages that it replaced become pending.
-    void settle(long txid) {
-        freelist.giveUp(txid, freed);
+    void commit(long txid) {
+        freelist.addPending(txid, freed);
     }
 
     /// Returns the allocated and truncated pages to the freelist after a failed commit.
-    void undo() {
+    void rollback() {
         allocated.forEach(freelist::putBack);
-        if (cut != null) {
-            freelist.putBack(cut);
+        if (truncated != null) {
+            freelist.putBack(truncated);
         }
     }
 }

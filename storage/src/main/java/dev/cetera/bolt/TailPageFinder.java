@@ -39,8 +39,8 @@ final class TailPageFinder {
             pages.checkDepth(leafDepth++);
         }
         boolean more = true;
-        if (root instanceof Page page && budget.isBeyond(page.number())) {
-            more = take(from, 0, page.number());
+        if (root instanceof Page page && budget.isBeyondTarget(page.number())) {
+            more = select(from, 0, page.number());
         }
         if (more && leafDepth > 0) {
             visit(root, 0, from);
@@ -50,12 +50,12 @@ final class TailPageFinder {
     /// Searches a branch. Returns false if the budget is exhausted.
     private boolean visit(Elements branch, int depth, byte[] from) throws CorruptionException {
         for (int i = branch.towards(from); i < branch.count(); i++) {
-            if (!budget.look()) {
+            if (!budget.tryScan()) {
                 next = branch.key(i);
                 return false;
             }
-            long number = unchanged(branch, i);
-            if (budget.isBeyond(number) && !take(branch.key(i), depth + 1, number)) {
+            long number = unmodifiedChild(branch, i);
+            if (budget.isBeyondTarget(number) && !select(branch.key(i), depth + 1, number)) {
                 return false;
             }
             if (depth + 1 < leafDepth) {
@@ -68,20 +68,20 @@ final class TailPageFinder {
         return true;
     }
 
-    private boolean take(byte[] key, int depth, long number) throws CorruptionException {
+    private boolean select(byte[] key, int depth, long number) throws CorruptionException {
         int run = pages.page(number).run();
-        if (budget.isLeft(run)) {
+        if (budget.mustDefer(run)) {
             next = key;
             return false;
         }
-        if (budget.take(run)) {
+        if (budget.tryReserve(run)) {
             found.add(new PagePath(key, depth));
         }
         return true;
     }
 
     /// Returns the page ID of the i-th child, or 0 if that child has been modified.
-    private static long unchanged(Elements branch, int i) {
+    private static long unmodifiedChild(Elements branch, int i) {
         return switch (branch) {
             case Page page -> page.child(i);
             case BranchNode node -> node.loaded(i) == null ? node.child(i) : 0;

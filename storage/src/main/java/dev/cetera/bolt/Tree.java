@@ -46,7 +46,7 @@ final class Tree {
     }
 
     void put(byte[] key, byte[] value, int flag) throws CorruptionException {
-        leafToChange(key).put(key, value, flag);
+        mutableLeaf(key).put(key, value, flag);
     }
 
     void delete(byte[] key) throws CorruptionException {
@@ -58,10 +58,10 @@ final class Tree {
         if (leaf.isBucket(found)) {
             throw new IllegalArgumentException("incompatible value");
         }
-        leafToChange(key).remove(found);
+        mutableLeaf(key).remove(found);
     }
 
-    private LeafNode leafToChange(byte[] key) throws CorruptionException {
+    private LeafNode mutableLeaf(byte[] key) throws CorruptionException {
         changed = true;
         var at = Node.load(root, origin);
         root = at;
@@ -77,12 +77,12 @@ final class Tree {
     /// @param from a key in the first page to consider
     /// @return the key at which to resume with a new budget, or null at the end of the tree
     byte @Nullable [] moveFrom(byte[] from, MoveBudget budget) throws CorruptionException {
-        var distant = new TailPageFinder(pages, budget);
-        distant.search(root, from);
-        for (var pagePath : distant.found()) {
+        var finder = new TailPageFinder(pages, budget);
+        finder.search(root, from);
+        for (var pagePath : finder.found()) {
             load(pagePath);
         }
-        return distant.next();
+        return finder.next();
     }
 
     /// Loads the pages along the path as nodes, so that the commit rewrites them.
@@ -98,7 +98,7 @@ final class Tree {
     /// Spills the tree and returns the bucket's value: an inline bucket if the tree is small enough, otherwise a
     /// header that points to its root.
     byte[] spillAsBucket(Spill spill, long sequence) throws CorruptionException {
-        var node = tidied(spill);
+        var node = rebalanceRoot(spill);
         if (node instanceof LeafNode leaf && !leaf.hasBuckets() && leaf.bytes() <= pages.pageSize() / 4) {
             spill.free(leaf);
             return spill.inlineBucket(leaf, sequence);
@@ -110,14 +110,14 @@ final class Tree {
     ///
     /// @return the ID of its root page
     long spill(Spill spill) throws CorruptionException {
-        return spill.write(tidied(spill), fill);
+        return spill.write(rebalanceRoot(spill), fill);
     }
 
     /// Merges underfilled nodes with their siblings, and returns the new root.
-    private Node tidied(Spill spill) throws CorruptionException {
+    private Node rebalanceRoot(Spill spill) throws CorruptionException {
         var node = Node.load(root, origin);
         if (node instanceof BranchNode branch) {
-            tidy(branch, spill);
+            rebalance(branch, spill);
         }
         while (node instanceof BranchNode branch && branch.count == 1) {
             spill.free(branch);
@@ -131,15 +131,15 @@ final class Tree {
         return node;
     }
 
-    private void tidy(BranchNode branch, Spill spill) throws CorruptionException {
+    private void rebalance(BranchNode branch, Spill spill) throws CorruptionException {
         for (int i = 0; i < branch.count; i++) {
-            if (branch.loaded(i) instanceof BranchNode below) {
-                tidy(below, spill);
+            if (branch.loaded(i) instanceof BranchNode child) {
+                rebalance(child, spill);
             }
         }
         for (int i = 0; i < branch.count; ) {
             var node = branch.loaded(i);
-            if (node == null || !node.shrunk || !isTooSmall(node)) {
+            if (node == null || !node.unbalanced || !isUnderfilled(node)) {
                 i++;
             } else if (node.count == 0) {
                 spill.free(node);
@@ -148,22 +148,22 @@ final class Tree {
                 i++;
             } else {
                 i = Math.max(0, i - 1);
-                join(branch, i, spill);
+                merge(branch, i, spill);
             }
         }
     }
 
-    private boolean isTooSmall(Node node) {
-        return node.count <= node.minimum() || node.bytes() <= pages.pageSize() / 4;
+    private boolean isUnderfilled(Node node) {
+        return node.count <= node.minKeys() || node.bytes() <= pages.pageSize() / 4;
     }
 
     /// Merges the children `i` and `i + 1`. The caller checks again whether the result is underfilled; an oversized
     /// result is split during the spill.
-    private void join(BranchNode branch, int i, Spill spill) throws CorruptionException {
+    private void merge(BranchNode branch, int i, Spill spill) throws CorruptionException {
         var left = branch.load(i, pages);
         var right = branch.load(i + 1, pages);
         left.append(right, pages);
-        left.shrunk = true;
+        left.unbalanced = true;
         spill.free(right);
         branch.remove(i + 1);
     }

@@ -16,7 +16,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     private final Bolt bolt;
     private final CommitVersion base;
     private final TreeMap<byte[], BucketWriter> writers = new TreeMap<>(Arrays::compareUnsigned);
-    private @Nullable Tree top;
+    private @Nullable Tree rootTree;
     private boolean open = true;
 
     /// Takes ownership of one reference to the version.
@@ -99,18 +99,18 @@ public final class WriteTx implements Tx, AutoCloseable {
     }
 
     /// Returns the tree of the root bucket, which holds the top-level buckets.
-    Tree top() throws CorruptionException {
-        if (top == null) {
-            top = new Tree(base.pages(), base.pages().page(base.meta().root()));
+    Tree rootTree() throws CorruptionException {
+        if (rootTree == null) {
+            rootTree = new Tree(base.pages(), base.pages().page(base.meta().root()));
         }
-        return top;
+        return rootTree;
     }
 
     /// Returns the tree of a bucket listed by [#names].
     Tree tree(byte[] name) throws CorruptionException {
         var writer = writer(name);
         if (writer == null) {
-            throw base.pages().corrupt(-1, "bucket " + ReadTx.shown(name) + " is listed but cannot be found");
+            throw base.pages().corrupt(-1, "bucket " + ReadTx.displayName(name) + " is listed but cannot be found");
         }
         return writer.tree();
     }
@@ -132,7 +132,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     ///
     /// @return the ID of the root bucket's root page
     long spill(Spill spill) throws CorruptionException {
-        var buckets = top();
+        var buckets = rootTree();
         for (Map.Entry<byte[], BucketWriter> entry : writers.entrySet()) {
             if (entry.getValue().changed()) {
                 buckets.put(entry.getKey(), entry.getValue().spill(spill), Page.BUCKET_FLAG);

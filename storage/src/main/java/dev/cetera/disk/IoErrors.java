@@ -12,15 +12,15 @@ public final class IoErrors {
     private IoErrors() {}
 
     public static String of(IOException failed) {
-        var told = String.valueOf(failed.getMessage());
+        var message = String.valueOf(failed.getMessage());
         if (failed instanceof FileSystemException file && file.getReason() != null) {
-            return told;
+            return message;
         }
         return switch (failed) {
-            case AccessDeniedException _ -> told + ": permission denied";
-            case NoSuchFileException _ -> told + ": no such file or directory";
-            case FileAlreadyExistsException _ -> told + ": file exists";
-            default -> told;
+            case AccessDeniedException _ -> message + ": permission denied";
+            case NoSuchFileException _ -> message + ": no such file or directory";
+            case FileAlreadyExistsException _ -> message + ": file exists";
+            default -> message;
         };
     }
 }

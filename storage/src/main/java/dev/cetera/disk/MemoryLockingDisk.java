@@ -40,9 +40,9 @@ public final class MemoryLockingDisk extends ForwardingDisk {
             }
             Posix.lockInMemory(mapping, path);
             failing.set(false);
-        } catch (IOException refused) {
+        } catch (IOException e) {
             if (!failing.getAndSet(true)) {
-                failed.accept(refused);
+                failed.accept(e);
             }
         }
     }

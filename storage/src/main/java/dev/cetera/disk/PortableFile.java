@@ -21,7 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 ///
 /// Guarded by `this`. Uses a [RandomAccessFile], because an interrupt would close a channel.
 final class PortableFile implements DiskFile {
-    private static final int STAGE_BYTES = 1 << 16;
+    private static final int COPY_BUFFER_BYTES = 1 << 16;
 
     private final Path path;
     private final RandomAccessFile file;
@@ -38,20 +38,20 @@ final class PortableFile implements DiskFile {
     }
 
     static PortableFile open(Path path, OpenMode mode) throws IOException {
-        boolean there = Files.exists(path);
+        boolean exists = Files.exists(path);
         switch (mode) {
             case READ, WRITE -> {
-                if (!there) {
+                if (!exists) {
                     throw new NoSuchFileException(path.toString());
                 }
             }
             case CREATE -> {
-                if (!there) {
+                if (!exists) {
                     create(path);
                 }
             }
             case CREATE_NEW -> {
-                if (there) {
+                if (exists) {
                     throw new FileAlreadyExistsException(path.toString());
                 }
                 create(path);
@@ -85,14 +85,14 @@ final class PortableFile implements DiskFile {
     @Override
     public synchronized int read(ByteBuffer dst, long position) throws IOException {
         int wanted = dst.remaining();
-        var stage = new byte[Math.min(wanted, STAGE_BYTES)];
+        var buffer = new byte[Math.min(wanted, COPY_BUFFER_BYTES)];
         file.seek(position);
         while (dst.hasRemaining()) {
-            int got = file.read(stage, 0, Math.min(dst.remaining(), stage.length));
+            int got = file.read(buffer, 0, Math.min(dst.remaining(), buffer.length));
             if (got < 0) {
                 break;
             }
-            dst.put(stage, 0, got);
+            dst.put(buffer, 0, got);
         }
         int read = wanted - dst.remaining();
         return read == 0 && wanted > 0 ? -1 : read;
@@ -100,21 +100,21 @@ final class PortableFile implements DiskFile {
 
     @Override
     public synchronized void write(ByteBuffer src, long position) throws IOException {
-        var stage = new byte[Math.min(src.remaining(), STAGE_BYTES)];
+        var buffer = new byte[Math.min(src.remaining(), COPY_BUFFER_BYTES)];
         file.seek(position);
         while (src.hasRemaining()) {
-            int length = Math.min(src.remaining(), stage.length);
-            src.get(stage, 0, length);
+            int length = Math.min(src.remaining(), buffer.length);
+            src.get(buffer, 0, length);
             try {
-                file.write(stage, 0, length);
+                file.write(buffer, 0, length);
             } catch (IOException failed) {
-                throw typed(failed);
+                throw translate(failed);
             }
         }
     }
 
     /// Converts a disk-full error to [DiskFullException]. The JDK identifies that error only by its message.
-    private IOException typed(IOException failed) {
+    private IOException translate(IOException failed) {
         var text = String.valueOf(failed.getMessage());
         if (!text.contains("No space left on device") && !text.contains("quota exceeded")) {
             return failed;

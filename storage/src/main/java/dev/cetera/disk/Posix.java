@@ -218,7 +218,7 @@ final class Posix {
     }
 
     /// Returns whether the file's link count is zero, or false if that cannot be determined.
-    static boolean isNameless(int fd) throws IOException {
+    static boolean isUnlinked(int fd) throws IOException {
         var file = Path.of("/proc/self/fd/" + fd);
         return Files.isRegularFile(file)
                 && Files.getAttribute(file, "unix:nlink").equals(0);
@@ -226,13 +226,13 @@ final class Posix {
 
     /// Returns whether this descriptor is the only open or mapped reference to the file. Linux grants a write lease
     /// only in that case. Returns false if leases are not supported.
-    static boolean isOnlyOpenAs(int fd) {
+    static boolean isSoleReference(int fd) {
         // Opening the file during the lease signals this process. Use SIGURG, because the default SIGIO would kill it.
-        return control(fd, F_SETSIG, SIGURG) && control(fd, F_SETLEASE, F_WRLCK) && control(fd, F_SETLEASE, F_UNLCK);
+        return fcntl(fd, F_SETSIG, SIGURG) && fcntl(fd, F_SETLEASE, F_WRLCK) && fcntl(fd, F_SETLEASE, F_UNLCK);
     }
 
     /// Calls fcntl(2) with an integer argument, which is passed the same way as a pointer.
-    private static boolean control(int fd, int command, int number) {
+    private static boolean fcntl(int fd, int command, int number) {
         return !call(state -> (int) Call.FCNTL.invokeExact(state, fd, command, MemorySegment.ofAddress(number)))
                 .failed();
     }

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /// A [DiskFile] on Linux. An interrupt neither closes the file nor aborts an operation.
 ///
-/// Operations hold the read lock of `use` and [#close] holds its write lock, because a closed descriptor's number can
-/// be reused for another file immediately.
+/// Operations hold the read lock of `closeLock` and [#close] holds its write lock, because a closed descriptor's number
+/// can be reused for another file immediately.
 final class PosixFile implements DiskFile {
     /// Mode 0600.
     static final int OWNER_ONLY = 0x180;
@@ -21,7 +21,7 @@ final class PosixFile implements DiskFile {
     /// The result of an operation that returns nothing.
     private static final Boolean DONE = true;
 
-    private static final int STAGE_BYTES = 1 << 18;
+    private static final int COPY_BUFFER_BYTES = 1 << 18;
 
     /// Disposes of the descriptor of a writable file when the file is closed and has no live mappings.
     interface Closing {
@@ -35,7 +35,7 @@ final class PosixFile implements DiskFile {
     /// truncated.
     private final Queue<MemorySegment.Scope> mappings = new ConcurrentLinkedQueue<>();
 
-    private final ReentrantReadWriteLock use = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     private int fd;
 
     private PosixFile(Path path, int fd, Closing closing) {
@@ -59,15 +59,15 @@ final class PosixFile implements DiskFile {
         T on(int fd) throws IOException;
     }
 
-    private <T> T using(Operation<T> operation) throws IOException {
-        use.readLock().lock();
+    private <T> T withDescriptor(Operation<T> operation) throws IOException {
+        closeLock.readLock().lock();
         try {
             if (fd < 0) {
                 throw new ClosedChannelException();
             }
             return operation.on(fd);
         } finally {
-            use.readLock().unlock();
+            closeLock.readLock().unlock();
         }
     }
 
@@ -78,12 +78,12 @@ final class PosixFile implements DiskFile {
 
     @Override
     public long size() throws IOException {
-        return using(open -> Posix.size(open, path));
+        return withDescriptor(open -> Posix.size(open, path));
     }
 
     @Override
     public int read(ByteBuffer dst, long position) throws IOException {
-        return using(open -> {
+        return withDescriptor(open -> {
             int wanted = dst.remaining();
             while (dst.hasRemaining()) {
                 int got = readSome(open, dst, position + wanted - dst.remaining());
@@ -104,27 +104,27 @@ final class PosixFile implements DiskFile {
         }
         // The garbage collector can move heap arrays, so copy through a native buffer.
         try (var arena = Arena.ofConfined()) {
-            var stage = arena.allocate(Math.min(dst.remaining(), STAGE_BYTES));
-            int got = Posix.read(open, stage, position, path);
-            dst.put(stage.asSlice(0, got).asByteBuffer());
+            var buffer = arena.allocate(Math.min(dst.remaining(), COPY_BUFFER_BYTES));
+            int got = Posix.read(open, buffer, position, path);
+            dst.put(buffer.asSlice(0, got).asByteBuffer());
             return got;
         }
     }
 
     @Override
     public void write(ByteBuffer src, long position) throws IOException {
-        using(open -> {
+        withDescriptor(open -> {
             if (src.isDirect()) {
                 Posix.write(open, MemorySegment.ofBuffer(src), position, path);
                 src.position(src.limit());
                 return DONE;
             }
             try (var arena = Arena.ofConfined()) {
-                var stage = arena.allocate(Math.min(src.remaining(), STAGE_BYTES));
+                var buffer = arena.allocate(Math.min(src.remaining(), COPY_BUFFER_BYTES));
                 for (long at = position; src.hasRemaining(); ) {
-                    int length = Math.min(src.remaining(), STAGE_BYTES);
-                    MemorySegment.copy(MemorySegment.ofBuffer(src), 0, stage, 0, length);
-                    Posix.write(open, stage.asSlice(0, length), at, path);
+                    int length = Math.min(src.remaining(), COPY_BUFFER_BYTES);
+                    MemorySegment.copy(MemorySegment.ofBuffer(src), 0, buffer, 0, length);
+                    Posix.write(open, buffer.asSlice(0, length), at, path);
                     src.position(src.position() + length);
                     at += length;
                 }
@@ -135,7 +135,7 @@ final class PosixFile implements DiskFile {
 
     @Override
     public void truncate(long size) throws IOException {
-        using(open -> {
+        withDescriptor(open -> {
             Posix.truncate(open, size, path);
             return DONE;
         });
@@ -143,7 +143,7 @@ final class PosixFile implements DiskFile {
 
     @Override
     public void allocate(long size) throws IOException {
-        using(open -> {
+        withDescriptor(open -> {
             if (!Posix.allocate(open, size, path) && Posix.size(open, path) < size) {
                 Posix.truncate(open, size, path);
             }
@@ -153,7 +153,7 @@ final class PosixFile implements DiskFile {
 
     @Override
     public void sync() throws IOException {
-        using(open -> {
+        withDescriptor(open -> {
             Posix.syncData(open, path);
             return DONE;
         });
@@ -161,12 +161,12 @@ final class PosixFile implements DiskFile {
 
     @Override
     public boolean tryLock(LockKind kind) throws IOException {
-        return using(open -> Posix.tryLock(open, kind, path));
+        return withDescriptor(open -> Posix.tryLock(open, kind, path));
     }
 
     @Override
     public MemorySegment map(long length, Arena arena) throws IOException {
-        return using(open -> {
+        return withDescriptor(open -> {
             mappings.removeIf(scope -> !scope.isAlive());
             mappings.add(arena.scope());
             return Posix.map(open, length, arena, path);
@@ -175,7 +175,7 @@ final class PosixFile implements DiskFile {
 
     @Override
     public void close() throws IOException {
-        use.writeLock().lock();
+        closeLock.writeLock().lock();
         try {
             if (fd >= 0) {
                 int open = fd;
@@ -187,7 +187,7 @@ final class PosixFile implements DiskFile {
                 }
             }
         } finally {
-            use.writeLock().unlock();
+            closeLock.writeLock().unlock();
         }
     }
 }

@@ -80,10 +80,10 @@ final class RealDisk implements Disk {
 
     @Override
     public String mode(Path directory) throws IOException {
-        var rights = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
-        return rights == null
+        var view = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
+        return view == null
                 ? OWNER_ONLY_MODE
-                : "d" + PosixFilePermissions.toString(rights.readAttributes().permissions());
+                : "d" + PosixFilePermissions.toString(view.readAttributes().permissions());
     }
 
     @Override

@@ -30,11 +30,11 @@ public final class Reclaimer implements Closeable {
     private static final long PAUSE_NANOS = 250_000_000;
 
     /// A step frees at least the backlog divided by this number, so that it keeps up with any rate of deletion.
-    private static final int MOST_STEPS = 256;
+    private static final int MAX_STEPS = 256;
 
     /// Files are held only while the free space is at least this multiple of their size, or their size plus
     /// [#RESERVE_BYTES].
-    static final int ROOM_FACTOR = 8;
+    static final int FREE_SPACE_FACTOR = 8;
 
     /// More than a member writes between two steps. By the factor alone, a backend of 8 GB would need 64 GB of free
     /// space, or else be freed at once, which stalls the disk for seconds.
@@ -54,7 +54,7 @@ public final class Reclaimer implements Closeable {
 
     /// Whether a step is scheduled or running.
     @GuardedBy("this")
-    private boolean working;
+    private boolean scheduled;
 
     @GuardedBy("this")
     private boolean closed;
@@ -90,9 +90,9 @@ public final class Reclaimer implements Closeable {
         try {
             var file = new DeletedFile(fd, path, Posix.size(fd, path), false);
             held = file.bytes > SMALL_BYTES
-                    && hasRoomFor(file)
-                    && Posix.isNameless(fd)
-                    && Posix.isOnlyOpenAs(fd)
+                    && hasSpaceFor(file)
+                    && Posix.isUnlinked(fd)
+                    && Posix.isSoleReference(fd)
                     && hold(file);
         } catch (IOException e) {
             failed.accept(e);
@@ -104,10 +104,10 @@ public final class Reclaimer implements Closeable {
     }
 
     /// Returns whether there is enough free disk space to hold this file in addition to the queued ones.
-    private boolean hasRoomFor(DeletedFile file) {
+    private boolean hasSpaceFor(DeletedFile file) {
         long held = file.bytes + waitingBytes();
         long free = freeBytesIn.applyAsLong(directoryOf(file));
-        return held <= Math.max(free / ROOM_FACTOR, free - RESERVE_BYTES);
+        return held <= Math.max(free / FREE_SPACE_FACTOR, free - RESERVE_BYTES);
     }
 
     private static Path directoryOf(DeletedFile file) {
@@ -119,7 +119,7 @@ public final class Reclaimer implements Closeable {
     }
 
     private synchronized boolean hold(DeletedFile file) {
-        if (closed || !(working || stepLater())) {
+        if (closed || !(scheduled || scheduleStep())) {
             return false;
         }
         waiting.add(file);
@@ -127,14 +127,14 @@ public final class Reclaimer implements Closeable {
     }
 
     /// Schedules the next step. Returns false if no thread can be started.
-    private synchronized boolean stepLater() {
+    private synchronized boolean scheduleStep() {
         try {
             afterPause.execute(this::step);
-            working = true;
+            scheduled = true;
         } catch (OutOfMemoryError _) {
-            working = false;
+            scheduled = false;
         }
-        return working;
+        return scheduled;
     }
 
     private synchronized @Nullable DeletedFile next() {
@@ -146,29 +146,29 @@ public final class Reclaimer implements Closeable {
     private void step() {
         try {
             var file = next();
-            while (file != null && !hasRoomFor(file)) {
+            while (file != null && !hasSpaceFor(file)) {
                 free(file);
                 file = next();
             }
             if (file != null) {
-                cut(file);
+                truncateStep(file);
             }
         } finally {
-            if (!goOn()) {
+            if (!rescheduleIfNeeded()) {
                 freeAll();
             }
         }
     }
 
-    private void cut(DeletedFile file) {
-        long left = file.bytes - Math.max(STEP_BYTES, (file.bytes + waitingBytes()) / MOST_STEPS);
+    private void truncateStep(DeletedFile file) {
+        long remaining = file.bytes - Math.max(STEP_BYTES, (file.bytes + waitingBytes()) / MAX_STEPS);
         try {
-            if (left > 0) {
+            if (remaining > 0) {
                 if (!file.forGood) {
                     Posix.syncDirectory(directoryOf(file));
                 }
-                Posix.truncate(file.fd, left, file.path);
-                if (putBack(new DeletedFile(file.fd, file.path, left, true))) {
+                Posix.truncate(file.fd, remaining, file.path);
+                if (requeue(new DeletedFile(file.fd, file.path, remaining, true))) {
                     return;
                 }
             }
@@ -178,7 +178,7 @@ public final class Reclaimer implements Closeable {
         free(file);
     }
 
-    private synchronized boolean putBack(DeletedFile file) {
+    private synchronized boolean requeue(DeletedFile file) {
         if (!closed) {
             waiting.addFirst(file);
         }
@@ -186,9 +186,9 @@ public final class Reclaimer implements Closeable {
     }
 
     /// Schedules another step if files remain. Returns false if that fails.
-    private synchronized boolean goOn() {
-        working = false;
-        return waiting.isEmpty() || stepLater();
+    private synchronized boolean rescheduleIfNeeded() {
+        scheduled = false;
+        return waiting.isEmpty() || scheduleStep();
     }
 
     private void freeAll() {

@@ -104,7 +104,7 @@ final class MessageDecoder {
         if (type == MessageType.HEARTBEAT && to == 0 && from == 0) {
             return new Decoded.LinkHeartbeat();
         }
-        if (!isSent(type)) {
+        if (!isPeerMessage(type)) {
             return new Decoded.Ignored(type, to, from);
         }
         // A forwarded request keeps its sender, and returns to it if that member has become the leader meanwhile.
@@ -115,7 +115,7 @@ final class MessageDecoder {
         return new Decoded.RaftMessage(message());
     }
 
-    private static boolean isSent(long type) {
+    private static boolean isPeerMessage(long type) {
         return (type >= MessageType.PROP && type <= MessageType.HEARTBEAT_RESP)
                 || (type >= MessageType.TRANSFER_LEADER && type <= MessageType.PRE_VOTE_RESP);
     }
@@ -126,14 +126,14 @@ final class MessageDecoder {
                 return propose();
             }
             case MessageType.READ_INDEX -> {
-                return new Message.ReadIndex(to, from, question());
+                return new Message.ReadIndex(to, from, readIndexContext());
             }
             default -> require(term >= 1, "without a term");
         }
         return switch ((int) type) {
             case MessageType.APP -> append();
             case MessageType.APP_RESP -> appendReply();
-            case MessageType.VOTE -> vote(transferred() ? Campaign.TRANSFER : Campaign.ELECTION);
+            case MessageType.VOTE -> vote(isTransferCampaign() ? Campaign.TRANSFER : Campaign.ELECTION);
             case MessageType.PRE_VOTE -> vote(Campaign.PRE_VOTE);
             case MessageType.VOTE_RESP -> new Message.VoteReply(to, from, term, VoteKind.VOTE, !reject);
             case MessageType.PRE_VOTE_RESP -> new Message.VoteReply(to, from, term, VoteKind.PRE_VOTE, !reject);
@@ -142,7 +142,7 @@ final class MessageDecoder {
             case MessageType.HEARTBEAT_RESP -> new Message.HeartbeatReply(to, from, term, context);
             case MessageType.TRANSFER_LEADER -> new Message.TransferLeader(to, from, term);
             case MessageType.TIMEOUT_NOW -> new Message.TimeoutNow(to, from, term);
-            case MessageType.READ_INDEX_RESP -> new Message.ReadIndexReply(to, from, term, index, question());
+            case MessageType.READ_INDEX_RESP -> new Message.ReadIndexReply(to, from, term, index, readIndexContext());
             default -> throw new IllegalStateException("type " + type);
         };
     }
@@ -208,7 +208,7 @@ final class MessageDecoder {
         return new Message.VoteRequest(to, from, term, campaign, logTerm, index);
     }
 
-    private boolean transferred() {
+    private boolean isTransferCampaign() {
         return Arrays.equals(context, MessageEncoder.CAMPAIGN_TRANSFER);
     }
 
@@ -222,27 +222,27 @@ final class MessageDecoder {
 
     private void checkMembers(ConfState conf) throws MalformedException {
         var members = new HashSet<Long>();
-        boolean good = !conf.voters().isEmpty();
+        boolean valid = !conf.voters().isEmpty();
         for (long id : conf.voters()) {
-            good &= id != 0 && members.add(id);
+            valid &= id != 0 && members.add(id);
         }
         for (long id : conf.learners()) {
-            good &= id != 0 && members.add(id);
+            valid &= id != 0 && members.add(id);
         }
-        require(good, "with an invalid membership in its snapshot");
+        require(valid, "with an invalid membership in its snapshot");
     }
 
     /// Returns the context of a ReadIndex message, which is the data of its only entry.
-    private byte[] question() throws MalformedException {
+    private byte[] readIndexContext() throws MalformedException {
         require(entries.size() == 1, "with " + entries.size() + " entries");
-        byte[] number = entries.getFirst().data();
-        require(number.length <= MAX_CONTEXT, "with a request number of " + number.length + " bytes");
-        return number;
+        byte[] data = entries.getFirst().data();
+        require(data.length <= MAX_CONTEXT, "with a request number of " + data.length + " bytes");
+        return data;
     }
 
-    private void require(boolean holds, String otherwise) throws MalformedException {
-        if (!holds) {
-            throw malformed(type, otherwise);
+    private void require(boolean condition, String problem) throws MalformedException {
+        if (!condition) {
+            throw malformed(type, problem);
         }
     }
 

@@ -151,15 +151,15 @@ record MessageEncoder(int type, Message message, Fields fields) {
         put(into, 5, fields.logTerm);
         put(into, 6, fields.index);
         for (var entry : fields.entries) {
-            head(into, 7, size(entry));
+            putHeader(into, 7, size(entry));
             write(entry, into);
         }
         for (var payload : fields.payloads) {
-            head(into, 7, Math.toIntExact(size(payload)));
+            putHeader(into, 7, Math.toIntExact(size(payload)));
             write(payload.type(), 0, 0, payload.data(), into);
         }
         put(into, 8, fields.commit);
-        head(into, 9, Math.toIntExact(snapshotSize()));
+        putHeader(into, 9, Math.toIntExact(snapshotSize()));
         writeSnapshot(into);
         put(into, 10, fields.reject ? 1 : 0);
         put(into, 11, fields.hint);
@@ -205,7 +205,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
         }
         putOptional(into, 1, snapshot.data());
         byte[] meta = meta(snapshot.meta());
-        head(into, 2, meta.length);
+        putHeader(into, 2, meta.length);
         into.put(meta);
     }
 
@@ -240,14 +240,14 @@ record MessageEncoder(int type, Message message, Fields fields) {
         putVarint(into, value);
     }
 
-    private static void head(ByteBuffer into, int field, int length) {
+    private static void putHeader(ByteBuffer into, int field, int length) {
         into.put((byte) (field << 3 | ProtoReader.BYTES));
         putVarint(into, length);
     }
 
     private static void putOptional(ByteBuffer into, int field, byte[] bytes) {
         if (bytes.length > 0) {
-            head(into, field, bytes.length);
+            putHeader(into, field, bytes.length);
             into.put(bytes);
         }
     }

@@ -13,7 +13,7 @@ public final class ProtoWriter {
     }
 
     public ProtoWriter varint(int field, long value) {
-        require(20);
+        ensureCapacity(20);
         tag(field, ProtoReader.VARINT);
         rawVarint(value);
         return this;
@@ -30,7 +30,7 @@ public final class ProtoWriter {
 
     /// Writes the tag and length of a bytes field. The caller writes its data separately.
     public ProtoWriter bytesHead(int field, int length) {
-        require(20);
+        ensureCapacity(20);
         tag(field, ProtoReader.BYTES);
         rawVarint(length);
         return this;
@@ -56,7 +56,7 @@ public final class ProtoWriter {
 
     private ProtoWriter bytes(int field, byte[] value, int length) {
         bytesHead(field, length);
-        require(length);
+        ensureCapacity(length);
         System.arraycopy(value, 0, buffer, size, length);
         size += length;
         return this;
@@ -75,7 +75,7 @@ public final class ProtoWriter {
         buffer[size++] = (byte) rest;
     }
 
-    private void require(int more) {
+    private void ensureCapacity(int more) {
         if (more > buffer.length - size) {
             buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, more), 2 * buffer.length));
         }

@@ -26,7 +26,7 @@ public final class IncomingDatabase implements Closeable {
     }
 
     /// The number of bytes written between syncs. Syncing a whole database at once would block WAL syncs for seconds.
-    static final int MOST_UNSYNCED_BYTES = 4 << 20;
+    static final int MAX_UNSYNCED_BYTES = 4 << 20;
 
     private final Disk disk;
     private final Path dir;
@@ -36,7 +36,7 @@ public final class IncomingDatabase implements Closeable {
     private long bytes;
     private long synced;
     private boolean fileOpen = true;
-    private boolean temporaryThere = true;
+    private boolean temporaryExists = true;
 
     private IncomingDatabase(Disk disk, Path dir, Path temporary, Path destination, DiskFile file) {
         this.disk = disk;
@@ -66,7 +66,7 @@ public final class IncomingDatabase implements Closeable {
         int length = piece.remaining();
         file.write(piece, bytes);
         bytes += length;
-        if (bytes - synced >= MOST_UNSYNCED_BYTES) {
+        if (bytes - synced >= MAX_UNSYNCED_BYTES) {
             file.sync();
             synced = bytes;
         }
@@ -93,15 +93,15 @@ public final class IncomingDatabase implements Closeable {
             return;
         }
         disk.rename(temporary, destination);
-        temporaryThere = false;
+        temporaryExists = false;
         try {
             disk.syncDirectory(dir);
         } catch (IOException failed) {
             // The rename may not survive a power loss, so remove the file before it is relied on.
             try {
                 disk.delete(destination);
-            } catch (IOException again) {
-                failed.addSuppressed(again);
+            } catch (IOException suppressed) {
+                failed.addSuppressed(suppressed);
             }
             throw failed;
         }
@@ -116,8 +116,8 @@ public final class IncomingDatabase implements Closeable {
                 file.close();
             }
         } finally {
-            if (temporaryThere) {
-                temporaryThere = false;
+            if (temporaryExists) {
+                temporaryExists = false;
                 disk.delete(temporary);
             }
         }

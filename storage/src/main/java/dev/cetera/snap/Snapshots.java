@@ -80,8 +80,8 @@ public final class Snapshots {
         } catch (IOException e) {
             try {
                 disk.delete(path);
-            } catch (IOException again) {
-                e.addSuppressed(again);
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
             }
             throw e;
         }
@@ -100,7 +100,7 @@ public final class Snapshots {
             }
         }
         for (var name : names.reversed()) {
-            var snapshot = loadOrSetAside(name);
+            var snapshot = loadOrMarkBroken(name);
             if (snapshot != null && valid.test(snapshot.meta())) {
                 return snapshot;
             }
@@ -140,7 +140,7 @@ public final class Snapshots {
                 log.accept(Level.INFO, "found orphaned defragmentation file; deleting: " + name);
             } else if (name.matches(TEMPORARY + "[0-9]+")) {
                 log.accept(Level.INFO, "found orphaned database snapshot; deleting: " + name);
-            } else if (!isDatabase(name) || (isBeyond(index, name) && hasSnapshot(name, names))) {
+            } else if (!isDatabase(name) || (isAfterIndex(index, name) && hasSnapshot(name, names))) {
                 continue;
             }
             disk.delete(dir.resolve(name));
@@ -155,7 +155,7 @@ public final class Snapshots {
         return names.stream().anyMatch(name -> name.endsWith(ending));
     }
 
-    private static boolean isBeyond(long index, String database) {
+    private static boolean isAfterIndex(long index, String database) {
         return Long.compareUnsigned(indexOf(database), index) > 0;
     }
 
@@ -207,7 +207,7 @@ public final class Snapshots {
         return dir.resolve("%016x".formatted(index) + DATABASE);
     }
 
-    private @Nullable Snapshot loadOrSetAside(String name) throws IOException {
+    private @Nullable Snapshot loadOrMarkBroken(String name) throws IOException {
         var path = dir.resolve(name);
         byte[] bytes = readAll(disk, path);
         try {
@@ -224,11 +224,11 @@ public final class Snapshots {
         return null;
     }
 
-    private void purgeOldest(String suffix, int max, @Nullable Path counted, List<String> purged) throws IOException {
+    private void purgeOldest(String suffix, int max, @Nullable Path current, List<String> purged) throws IOException {
         var names =
                 disk.list(dir).stream().filter(name -> name.endsWith(suffix)).toList();
         for (var name : names.subList(0, Math.max(0, names.size() - max))) {
-            if (!dir.resolve(name).equals(counted)) {
+            if (!dir.resolve(name).equals(current)) {
                 disk.delete(dir.resolve(name));
                 purged.add(name);
             }

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 final class BadLogException extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final String what;
+    private final String reason;
     private final transient Path file;
     private final long offset;
 
-    BadLogException(Path file, long offset, String what) {
-        super(what, null, false, false);
-        this.what = what;
+    BadLogException(Path file, long offset, String reason) {
+        super(reason, null, false, false);
+        this.reason = reason;
         this.file = file;
         this.offset = offset;
     }
@@ -22,6 +22,6 @@ final class BadLogException extends Exception {
     ///
     /// @param form the message format, with `%s` for the reason
     CorruptionException corruption(String form) {
-        return new CorruptionException(file, offset, form.formatted(what));
+        return new CorruptionException(file, offset, form.formatted(reason));
     }
 }

@@ -25,7 +25,7 @@ final class FrameBuffer {
 
     private static final int FRAME_OVERHEAD = 8 + 2 + 6 + 6 + 7;
     private static final int INITIAL_BYTES = 16 << 10;
-    private static final int KEPT_BYTES = 2 << 20;
+    private static final int MAX_RETAINED_BYTES = 2 << 20;
 
     private final RunningCrc crc;
     private final ProtoWriter head = new ProtoWriter(64);
@@ -87,7 +87,7 @@ final class FrameBuffer {
         buffer.flip();
         int size = buffer.remaining();
         file.write(buffer, position);
-        if (buffer.capacity() > KEPT_BYTES) {
+        if (buffer.capacity() > MAX_RETAINED_BYTES) {
             buffer = allocate(INITIAL_BYTES);
         }
         buffer.clear();
@@ -107,7 +107,7 @@ final class FrameBuffer {
         if (length >= MAX_RECORD_BYTES - padding) {
             throw new IllegalArgumentException("a record of " + length + " bytes could not be read back");
         }
-        require(FRAME_OVERHEAD + dataLength);
+        ensureCapacity(FRAME_OVERHEAD + dataLength);
         buffer.putLong(padding == 0 ? length : length | (0x80L | padding) << 56);
         buffer.put((byte) 0x08).put((byte) type).put((byte) 0x10);
         putVarint(sum);
@@ -121,7 +121,7 @@ final class FrameBuffer {
         }
     }
 
-    private void require(int more) {
+    private void ensureCapacity(int more) {
         if (buffer.remaining() < more) {
             var larger = allocate(Math.max(buffer.position() + more, 2 * buffer.capacity()));
             buffer = larger.put(buffer.flip());

@@ -38,7 +38,7 @@ final class LogReader {
             try {
                 record();
             } catch (MalformedException e) {
-                throw records.bad(e.getMessage());
+                throw records.error(e.getMessage());
             }
         }
     }
@@ -56,7 +56,7 @@ final class LogReader {
     /// Returns the raw metadata, including unknown fields.
     byte[] metadata() throws BadLogException {
         if (metadata == null) {
-            throw records.bad("wal: no metadata found");
+            throw records.error("wal: no metadata found");
         }
         return metadata;
     }
@@ -64,12 +64,12 @@ final class LogReader {
     Wal.Replay replay() throws BadLogException {
         long last = start.index() + entries.size();
         if (hardState.commit() > last) {
-            throw records.bad("wal: committed up to " + hardState.commit() + ", but the last entry is " + last);
+            throw records.error("wal: committed up to " + hardState.commit() + ", but the last entry is " + last);
         }
         try {
             return new Wal.Replay(WalCodec.decodeMetadata(metadata()), hardState, entries);
         } catch (MalformedException e) {
-            throw records.bad(e.getMessage());
+            throw records.error(e.getMessage());
         }
     }
 
@@ -78,7 +78,7 @@ final class LogReader {
             case RecordType.METADATA -> {
                 byte[] found = records.dataBytes();
                 if (metadata != null && !Arrays.equals(metadata, found)) {
-                    throw records.bad("wal: conflicting metadata found");
+                    throw records.error("wal: conflicting metadata found");
                 }
                 metadata = found;
             }
@@ -88,7 +88,7 @@ final class LogReader {
                 var mark = WalCodec.readSnapshotMark(records.data("Snapshot"));
                 if (mark.index() == start.index()) {
                     if (mark.term() != start.term()) {
-                        throw records.bad("wal: snapshot mismatch");
+                        throw records.error("wal: snapshot mismatch");
                     }
                     startFound = true;
                 }
@@ -102,7 +102,7 @@ final class LogReader {
     /// a hard state, because its entry type, which is at most 2, is then read as the term.
     private void state(HardState state) throws BadLogException {
         if (state.term() < hardState.term()) {
-            throw records.bad("wal: term " + state.term() + " follows term " + hardState.term());
+            throw records.error("wal: term " + state.term() + " follows term " + hardState.term());
         }
         hardState = state;
     }
@@ -115,20 +115,20 @@ final class LogReader {
     /// both are rejected.
     private void entry(Entry entry) throws BadLogException {
         if (entry.type() == EntryType.CONF_CHANGE && entry.data().length == 0) {
-            throw records.bad("wal: entry " + entry.index() + " of term " + entry.term()
+            throw records.error("wal: entry " + entry.index() + " of term " + entry.term()
                     + " is a configuration change without content");
         }
-        long place = entry.index() - start.index() - 1;
-        if (place > entries.size()) {
-            throw records.bad("wal: slice bounds out of range");
+        long position = entry.index() - start.index() - 1;
+        if (position > entries.size()) {
+            throw records.error("wal: slice bounds out of range");
         }
-        if (place > 0 && entry.term() < entries.get((int) place - 1).term()) {
-            throw records.bad("wal: entry " + entry.index() + " of term " + entry.term() + " follows one of term "
-                    + entries.get((int) place - 1).term());
+        if (position > 0 && entry.term() < entries.get((int) position - 1).term()) {
+            throw records.error("wal: entry " + entry.index() + " of term " + entry.term() + " follows one of term "
+                    + entries.get((int) position - 1).term());
         }
-        if (place >= 0) {
-            if (place < entries.size()) {
-                entries.subList((int) place, entries.size()).clear();
+        if (position >= 0) {
+            if (position < entries.size()) {
+                entries.subList((int) position, entries.size()).clear();
             }
             entries.add(entry);
             lastIndex = entry.index();

@@ -78,19 +78,19 @@ final class RecordReader {
         return crc.value();
     }
 
-    BadLogException bad(String what) {
+    BadLogException error(String what) {
         return new BadLogException(files.get(current).path(), offset, what);
     }
 
     Step next() throws IOException, BadLogException {
         while (true) {
-            long rest = fileSize - offset;
-            if (rest > 0 && (rest < 8 || !fetch(offset, 8))) {
+            long remaining = fileSize - offset;
+            if (remaining > 0 && (remaining < 8 || !fetch(offset, 8))) {
                 return Step.TORN;
             }
-            long word = rest == 0 ? 0 : chunk.getLong((int) (offset - chunkStart));
+            long word = remaining == 0 ? 0 : chunk.getLong((int) (offset - chunkStart));
             if (word != 0) {
-                return frame(word, rest - 8);
+                return frame(word, remaining - 8);
             }
             if (current == files.size() - 1) {
                 return Step.END;
@@ -103,14 +103,14 @@ final class RecordReader {
         }
     }
 
-    private Step frame(long word, long rest) throws IOException, BadLogException {
+    private Step frame(long word, long remaining) throws IOException, BadLogException {
         long length = word & 0x00ff_ffff_ffff_ffffL;
         int padding = word < 0 ? (int) (word >>> 56) & 7 : 0;
         if (length >= FrameBuffer.MAX_RECORD_BYTES - padding) {
-            throw bad("wal: max entry size limit exceeded");
+            throw error("wal: max entry size limit exceeded");
         }
         int body = (int) length + padding;
-        if (body > rest || !fetch(offset + 8, body)) {
+        if (body > remaining || !fetch(offset + 8, body)) {
             return Step.TORN;
         }
         int at = (int) (offset + 8 - chunkStart);
@@ -120,12 +120,12 @@ final class RecordReader {
             if (isTorn(at, body)) {
                 return Step.TORN;
             }
-            throw bad(e.getMessage());
+            throw error(e.getMessage());
         }
         if (type == RecordType.CRC) {
             // A reader that starts at a later segment has no running checksum yet, and adopts this one unverified.
             if (crc.value() != 0 && crc.value() != recordCrc) {
-                throw bad("wal: crc mismatch");
+                throw error("wal: crc mismatch");
             }
             crc.restart(recordCrc);
         } else {
@@ -134,11 +134,11 @@ final class RecordReader {
                 if (isTorn(at, body)) {
                     return Step.TORN;
                 }
-                throw bad("walpb: crc mismatch");
+                throw error("walpb: crc mismatch");
             }
         }
-        if (!isInPlace()) {
-            throw bad("wal: record " + (recordsBefore + 1) + " of the segment can't be of type " + type);
+        if (!isTypeValidHere()) {
+            throw error("wal: record " + (recordsBefore + 1) + " of the segment can't be of type " + type);
         }
         recordsBefore++;
         offset += 8 + body;
@@ -149,7 +149,7 @@ final class RecordReader {
     /// type. Without this check, a corrupted type in the first record would go unnoticed until the earlier
     /// segments, which supply the running checksum, are purged; and a lost snapshot record would make the WAL
     /// appear to start too late.
-    private boolean isInPlace() {
+    private boolean isTypeValidHere() {
         return switch (type) {
             case RecordType.CRC -> recordsBefore == 0;
             case RecordType.METADATA -> recordsBefore == 1;

@@ -18,7 +18,7 @@ final class SpareSegment implements Closeable {
     private final Path dir;
     private final long bytes;
     private @Nullable Prepared prepared;
-    private int made;
+    private int created;
     private boolean closed;
 
     SpareSegment(Disk disk, Path dir, long bytes) {
@@ -29,13 +29,13 @@ final class SpareSegment implements Closeable {
 
     synchronized void prepare() throws IOException {
         if (prepared == null && !closed) {
-            prepared = make();
+            prepared = create();
         }
     }
 
     /// Returns the prepared file, or creates one if there is none. The caller takes ownership.
     synchronized Prepared take() throws IOException {
-        var taken = prepared == null ? make() : prepared;
+        var taken = prepared == null ? create() : prepared;
         prepared = null;
         return taken;
     }
@@ -53,8 +53,8 @@ final class SpareSegment implements Closeable {
         }
     }
 
-    private Prepared make() throws IOException {
-        var path = dir.resolve(made % 2 + ".tmp");
+    private Prepared create() throws IOException {
+        var path = dir.resolve(created % 2 + ".tmp");
         // A crash may have left a file of this name, with arbitrary contents and length.
         var file = Segment.openLocked(disk, path, OpenMode.CREATE);
         try {
@@ -66,7 +66,7 @@ final class SpareSegment implements Closeable {
                 throw e;
             }
         }
-        made++;
+        created++;
         return new Prepared(path, file);
     }
 }

@@ -53,10 +53,10 @@ public final class Wal implements Closeable {
     private final FrameBuffer frames;
 
     /// The open and locked segments, oldest first. Records are appended to the last one.
-    private final ArrayDeque<Segment> held;
+    private final ArrayDeque<Segment> locked;
 
     /// The sequence number of the oldest locked segment. Only older segments are purged.
-    private volatile long firstHeld;
+    private volatile long firstLocked;
 
     /// The write offset in the last segment.
     private long position;
@@ -72,12 +72,12 @@ public final class Wal implements Closeable {
     /// The state from which appending resumes.
     record Resume(byte[] metadata, HardState hardState, long lastIndex, int crc, long position) {}
 
-    Wal(Disk disk, Path dir, WalOptions options, List<Segment> held, Resume from) {
+    Wal(Disk disk, Path dir, WalOptions options, List<Segment> locked, Resume from) {
         this.disk = disk;
         this.dir = dir;
         this.options = options;
-        this.held = new ArrayDeque<>(held);
-        this.firstHeld = held.getFirst().name().sequence();
+        this.locked = new ArrayDeque<>(locked);
+        this.firstLocked = locked.getFirst().name().sequence();
         this.metadata = from.metadata;
         this.hardState = from.hardState;
         this.lastIndex = from.lastIndex;
@@ -143,8 +143,8 @@ public final class Wal implements Closeable {
     public void append(HardState newState, List<Entry> entries) throws IOException {
         requireUsable();
         requireNoGap(entries);
-        boolean stateMoved = !newState.equals(HardState.NONE) && !newState.equals(hardState);
-        if (entries.isEmpty() && !stateMoved) {
+        boolean stateChanged = !newState.equals(HardState.NONE) && !newState.equals(hardState);
+        if (entries.isEmpty() && !stateChanged) {
             return;
         }
         try {
@@ -154,7 +154,7 @@ public final class Wal implements Closeable {
                 lastIndex = entry.index();
                 flushIfOver(FLUSH_BYTES);
             }
-            if (stateMoved) {
+            if (stateChanged) {
                 frames.state(newState);
                 hardState = newState;
             }
@@ -163,7 +163,7 @@ public final class Wal implements Closeable {
             }
         } catch (IOException e) {
             failure = e;
-            throw named(e);
+            throw withSegmentPath(e);
         } catch (RuntimeException e) {
             failure = e;
             throw e;
@@ -172,8 +172,8 @@ public final class Wal implements Closeable {
 
     /// Rewrites an I/O error to report the segment's current path instead of the temporary one under which it was
     /// opened.
-    private IOException named(IOException e) {
-        var segment = held.getLast();
+    private IOException withSegmentPath(IOException e) {
+        var segment = locked.getLast();
         if (!(e instanceof FileSystemException io)
                 || io.getReason() == null
                 || !segment.file().path().toString().equals(io.getFile())) {
@@ -193,11 +193,11 @@ public final class Wal implements Closeable {
         }
         try {
             flushIfOver(0);
-            held.getLast().file().sync();
+            locked.getLast().file().sync();
             unsynced = false;
         } catch (IOException e) {
             failure = e;
-            throw named(e);
+            throw withSegmentPath(e);
         } catch (RuntimeException e) {
             failure = e;
             throw e;
@@ -211,7 +211,7 @@ public final class Wal implements Closeable {
             flushIfOver(0);
         } catch (IOException e) {
             failure = e;
-            throw named(e);
+            throw withSegmentPath(e);
         } catch (RuntimeException e) {
             failure = e;
             throw e;
@@ -262,7 +262,7 @@ public final class Wal implements Closeable {
             hardState = state;
         } catch (IOException e) {
             failure = e;
-            throw named(e);
+            throw withSegmentPath(e);
         } catch (RuntimeException e) {
             failure = e;
             throw e;
@@ -273,7 +273,7 @@ public final class Wal implements Closeable {
     /// Unlocks the segments that are not needed to replay from `index`, so that [#purge] can delete them.
     public void release(long index) throws IOException {
         int before = 0;
-        for (var segment : held) {
+        for (var segment : locked) {
             if (segment.name().index() >= index) {
                 break;
             }
@@ -281,9 +281,9 @@ public final class Wal implements Closeable {
         }
         // Keep the last segment that starts before the index, because it covers the index. The tail is always kept.
         for (int i = 0; i < before - 1; i++) {
-            held.removeFirst().file().close();
+            locked.removeFirst().file().close();
         }
-        firstHeld = held.getFirst().name().sequence();
+        firstLocked = locked.getFirst().name().sequence();
     }
 
     /// Deletes the oldest released segments until at most `max` segments remain; 0 keeps all. Stops at a segment
@@ -298,7 +298,7 @@ public final class Wal implements Closeable {
         var segments = SegmentName.all(disk, dir, (_, _) -> {});
         for (var segment : segments.subList(0, Math.max(0, segments.size() - max))) {
             // Never open a segment that this process has locked: closing it again could drop the lock.
-            if (segment.sequence() >= firstHeld || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
+            if (segment.sequence() >= firstLocked || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
                 break;
             }
             purged.add(segment.toString());
@@ -330,8 +330,8 @@ public final class Wal implements Closeable {
     }
 
     private void closeSegments() throws IOException {
-        var files = held.stream().map(Segment::file).toList();
-        held.clear();
+        var files = locked.stream().map(Segment::file).toList();
+        locked.clear();
         WalDirectory.closeAll(files);
     }
 
@@ -339,14 +339,14 @@ public final class Wal implements Closeable {
     /// every point: the old segment and the new segment's header are both durable before the new segment is renamed
     /// into place.
     private void cut() throws IOException {
-        var full = held.getLast();
+        var full = locked.getLast();
         flushIfOver(0);
         full.file().truncate(position);
         full.file().sync();
 
         var next = spare.take();
         var name = new SegmentName(full.name().sequence() + 1, lastIndex + 1);
-        held.addLast(new Segment(name, next.file()));
+        locked.addLast(new Segment(name, next.file()));
         position = 0;
         frames.segmentHead(metadata, hardState);
         flushIfOver(0);
@@ -358,7 +358,7 @@ public final class Wal implements Closeable {
 
     private void flushIfOver(int bytes) throws IOException {
         if (frames.size() > bytes) {
-            int written = frames.drainTo(held.getLast().file(), position);
+            int written = frames.drainTo(locked.getLast().file(), position);
             position += written;
             bytesWritten += written;
         }

@@ -30,7 +30,7 @@ final class WalDirectory {
 
     static boolean exists(Disk disk, Path dir) {
         try {
-            return disk.isDirectory(dir) && holdsLog(disk, dir);
+            return disk.isDirectory(dir) && containsWal(disk, dir);
         } catch (IOException e) {
             // Treat an unreadable directory as absent. Creating the WAL then fails and reports the cause.
             return false;
@@ -38,7 +38,7 @@ final class WalDirectory {
     }
 
     /// Any file counts, as in etcd, except those that a new volume or an interrupted [#create] leaves.
-    private static boolean holdsLog(Disk disk, Path dir) throws IOException {
+    private static boolean containsWal(Disk disk, Path dir) throws IOException {
         return disk.list(dir).stream()
                 .anyMatch(name -> !name.equals(SegmentName.LOST_AND_FOUND) && !name.equals(UNFINISHED));
     }
@@ -51,7 +51,7 @@ final class WalDirectory {
         var temporary = dir.resolveSibling(dir.getFileName() + ".tmp");
         var first = new SegmentName(0, 0);
         if (inPlace) {
-            requireNoLog(disk, dir);
+            requireNoWal(disk, dir);
         }
         deleteAll(disk, temporary);
         if (!inPlace) {
@@ -62,7 +62,7 @@ final class WalDirectory {
         try {
             if (inPlace) {
                 // Another process may have created its WAL before this one acquired the lock.
-                requireNoLog(disk, dir);
+                requireNoWal(disk, dir);
                 file.truncate(0);
             }
             file.allocate(options.segmentBytes());
@@ -91,8 +91,8 @@ final class WalDirectory {
         }
     }
 
-    private static void requireNoLog(Disk disk, Path dir) throws IOException {
-        if (holdsLog(disk, dir)) {
+    private static void requireNoWal(Disk disk, Path dir) throws IOException {
+        if (containsWal(disk, dir)) {
             throw new IOException("file already exists (" + dir + ")");
         }
     }
@@ -156,7 +156,7 @@ final class WalDirectory {
                         state = RaftCodec.readHardState(records.data("HardState"));
                     }
                 } catch (MalformedException e) {
-                    throw records.bad(e.getMessage());
+                    throw records.error(e.getMessage());
                 }
             }
         } catch (BadLogException e) {
@@ -186,11 +186,11 @@ final class WalDirectory {
     /// Tries once to open the WAL for writing. Returns null if it has a torn record.
     private static Wal.@Nullable Opened openOnce(
             Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options) throws IOException {
-        var held = new ArrayList<Segment>();
+        var locked = new ArrayList<Segment>();
         boolean usable = false;
         try {
-            lock(disk, dir, start, log, held);
-            var files = held.stream().map(Segment::file).toList();
+            lock(disk, dir, start, log, locked);
+            var files = locked.stream().map(Segment::file).toList();
             var records = new RecordReader(files);
             var contents = new LogReader(records, start);
             if (contents.readAll() == RecordReader.Step.TORN) {
@@ -211,21 +211,21 @@ final class WalDirectory {
             var resume = new Wal.Resume(
                     contents.metadata(), replay.hardState(), contents.lastIndex(), records.crc(), records.offset());
             usable = true;
-            return new Wal.Opened(new Wal(disk, dir, options, held, resume), replay);
+            return new Wal.Opened(new Wal(disk, dir, options, locked, resume), replay);
         } catch (BadLogException e) {
             throw e.corruption("read wal error (%s) and cannot be repaired");
         } finally {
             if (!usable) {
-                closeAll(held.stream().map(Segment::file).toList());
+                closeAll(locked.stream().map(Segment::file).toList());
             }
         }
     }
 
-    private static void lock(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, List<Segment> held)
+    private static void lock(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, List<Segment> locked)
             throws IOException {
         try {
             for (var name : SegmentName.from(start.index(), SegmentName.all(disk, dir, log))) {
-                held.add(new Segment(name, Segment.openLocked(disk, dir.resolve(name.toString()), OpenMode.WRITE)));
+                locked.add(new Segment(name, Segment.openLocked(disk, dir.resolve(name.toString()), OpenMode.WRITE)));
             }
         } catch (IOException e) {
             throw new IOException("open wal error: " + e.getMessage(), e);
@@ -243,11 +243,11 @@ final class WalDirectory {
     }
 
     private static void rewrite(DiskFile file, long end) throws IOException {
-        var piece = ByteBuffer.allocateDirect(REWRITE_BYTES);
-        for (long at = 0; at < end; at += piece.capacity()) {
-            piece.clear().limit((int) Math.min(piece.capacity(), end - at));
-            file.read(piece, at);
-            file.write(piece.flip(), at);
+        var chunk = ByteBuffer.allocateDirect(REWRITE_BYTES);
+        for (long at = 0; at < end; at += chunk.capacity()) {
+            chunk.clear().limit((int) Math.min(chunk.capacity(), end - at));
+            file.read(chunk, at);
+            file.write(chunk.flip(), at);
         }
     }
 

@@ -77,7 +77,7 @@ class FreelistTest {
                             list.putBack(run);
                             sets.add(run);
                         } else {
-                            list.giveUp(txid, List.of(run));
+                            list.addPending(txid, List.of(run));
                             sets.pending
                                     .computeIfAbsent(txid, _ -> new ArrayList<>())
                                     .add(run);

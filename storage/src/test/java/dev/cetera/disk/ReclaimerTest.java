@@ -144,7 +144,7 @@ class ReclaimerTest {
 
     @Test
     void nothingIsHeldOfADiskThatHasLittleRoom() throws IOException {
-        freeBytes = 2 * LARGE * Reclaimer.ROOM_FACTOR;
+        freeBytes = 2 * LARGE * Reclaimer.FREE_SPACE_FACTOR;
         for (var name : List.of("a", "b", "c")) {
             delete(name, LARGE);
         }

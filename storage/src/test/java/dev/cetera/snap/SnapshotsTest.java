@@ -61,7 +61,7 @@ class SnapshotsTest {
 
     @Test
     void aLongDatabaseGoesToTheDiskWhileItArrives() throws IOException {
-        int quarter = IncomingDatabase.MOST_UNSYNCED_BYTES / 4;
+        int quarter = IncomingDatabase.MAX_UNSYNCED_BYTES / 4;
         try (var incoming = snapshots.receive(7)) {
             long before = disk.syncs();
             for (int i = 0; i < 11; i++) {

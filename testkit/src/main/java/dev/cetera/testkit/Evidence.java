@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class Evidence implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private @Nullable Path directory;
-    private boolean ofClass;
+    private boolean classScoped;
     private boolean failed;
 
     /// Returns the directory of this test or class, creating it on the first call.
@@ -53,13 +53,13 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
     /// JUnit calls this only for an extension in a static field.
     @Override
     public void beforeAll(ExtensionContext context) {
-        ofClass = true;
+        classScoped = true;
     }
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
-        keepWhatFailed(context);
-        if (!ofClass) {
+        recordFailure(context);
+        if (!classScoped) {
             close(context);
         }
     }
@@ -67,11 +67,11 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
     /// A failure reported here comes from the class-level setup.
     @Override
     public void afterAll(ExtensionContext context) throws Exception {
-        keepWhatFailed(context);
+        recordFailure(context);
         close(context);
     }
 
-    private void keepWhatFailed(ExtensionContext context) throws IOException {
+    private void recordFailure(ExtensionContext context) throws IOException {
         if (context.getExecutionException().isPresent()) {
             failed = true;
             Files.writeString(
@@ -79,11 +79,11 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
                     context.getDisplayName() + "\n" + threadDump(),
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
-            sayWhere(context);
+            printDirectory(context);
         }
     }
 
-    private void sayWhere(ExtensionContext context) {
+    private void printDirectory(ExtensionContext context) {
         System.err.println(context.getDisplayName() + " failed; what it left is in " + directory());
     }
 
@@ -101,7 +101,7 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
             }
         }
         if (first != null) {
-            sayWhere(context);
+            printDirectory(context);
             throw first;
         }
         if (!failed && directory != null) {
