@@ -3,8 +3,8 @@ package dev.cetera.raft;
 /// The settings of a [Raft]. All members of a cluster should have the same values, except for `id` and `seed`.
 ///
 /// @param id the member ID, which is unsigned and not 0
-/// @param electionTicks the base election timeout; the actual one is uniform in `[electionTicks, 2 * electionTicks -
-///     1]`
+/// @param electionTicks the base election timeout; the actual one is uniformly distributed from `electionTicks` to
+///     `2 * electionTicks - 1`
 /// @param heartbeatTicks the ticks between heartbeats, at least 1 and less than `electionTicks`
 /// @param preVote whether a member checks that it could win an election before it increments its term
 /// @param checkQuorum whether a leader steps down without an active quorum, and a follower with an active leader
