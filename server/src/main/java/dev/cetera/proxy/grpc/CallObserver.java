@@ -11,7 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Counts the calls of one method, and logs their outcome if asked to. Messages are never logged, because they hold
+/// Counts the calls of one method and optionally logs their status. Messages are never logged, because they contain
 /// passwords and values. Thread-safe.
 record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method counters, boolean logged)
         implements ServerCallHandler<Q, A> {

@@ -31,9 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// A running gRPC proxy: its listeners, its services and its connections to the members. It starts and stays up while
-/// no
-/// member is reachable. Thread-safe.
+/// A running gRPC proxy: its listeners, its services and its connections to the members. It starts and keeps running
+/// even if no member is reachable. Thread-safe.
 public final class GrpcProxy implements AutoCloseable {
     private static final Log LOG = Log.of("etcdmain");
 
@@ -43,15 +42,15 @@ public final class GrpcProxy implements AutoCloseable {
     /// The default send limit of etcd's client.
     private static final int CLIENT_SEND_BYTES = 2 << 20;
 
-    /// Runs from first to last.
+    /// The shutdown steps, run in reverse order of startup.
     private final Deque<Runnable> shutdown = new ArrayDeque<>();
 
     private final InetSocketAddress address;
 
-    /// Starts to serve.
+    /// Starts the proxy.
     ///
-    /// @param flags those of `cetera grpc-proxy start`
-    /// @param fatal told if the proxy cannot continue
+    /// @param flags the flags of `cetera grpc-proxy start`
+    /// @param fatal called if the proxy cannot continue
     public GrpcProxy(
             EventLoops eventLoops,
             InetSocketAddress listen,
@@ -201,7 +200,7 @@ public final class GrpcProxy implements AutoCloseable {
         return address;
     }
 
-    /// Withdraws the registration and cuts off all clients.
+    /// Removes the registration and disconnects all clients.
     @Override
     public synchronized void close() {
         while (!shutdown.isEmpty()) {

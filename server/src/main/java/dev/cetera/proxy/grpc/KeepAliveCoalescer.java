@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteString> {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    /// The requests of one client stream that may await a response.
+    /// The maximum number of outstanding requests per client stream.
     private static final int WINDOW = 64;
 
     private final Upstream upstream;
@@ -69,10 +69,10 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         private final Credentials caller;
         private final Set<ClientStream> clients = new HashSet<>();
 
-        /// The renewals in flight, oldest first, each with one entry for every request that it will answer.
+        /// The renewals in flight, oldest first. Each lists one client stream per request that it serves.
         private final SequencedMap<Long, List<ClientStream>> inFlight = new LinkedHashMap<>();
 
-        /// The requests for the next renewal of each lease that is in flight or pausing.
+        /// The requests queued for the next renewal, for each lease whose renewal is in flight or was just completed.
         private final Map<Long, List<ClientStream>> waiting = new HashMap<>();
 
         private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
@@ -135,7 +135,7 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
             }
         }
 
-        /// Members renew in order, so a refusal concerns the oldest request, and only its clients.
+        /// Members process renewals in order, so a rejection applies to the oldest request and closes only its clients.
         @Override
         public void closed(Status status) {
             stream = null;
@@ -162,7 +162,7 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
                 }
                 var current = inFlight.get(lease);
                 if (!open && current != null && current.remove(client) && current.isEmpty()) {
-                    inFlight.remove(lease); // never sent, and nothing must renew a lease for a client that has left
+                    inFlight.remove(lease); // not sent yet, and a lease must not be renewed for a disconnected client
                     renewIfRequested(lease);
                 }
             }
@@ -181,7 +181,7 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         private final Credentials caller;
         private final List<Long> unanswered = new ArrayList<>();
 
-        /// Answered requests whose place in the window is not yet given back, because the client does not read.
+        /// Completed requests whose flow-control credit has not been returned yet, because the client is not reading.
         private int answered;
 
         private boolean halfClosed;

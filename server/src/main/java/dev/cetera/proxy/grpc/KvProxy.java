@@ -26,12 +26,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
-/// The unary calls of the KV service, with the namespace, the range cache and serializable ordering.
+/// Serves the unary KV calls, applying the namespace, the range cache and serializable ordering.
 ///
-/// A write invalidates the cache before its client learns the outcome, also if it fails, since it may still have been
-/// applied. Thread-safe.
+/// A write invalidates the cache before its client receives the result. A failed write does too, since it may still
+/// have been applied. Thread-safe.
 final class KvProxy {
-    /// Every response starts with a header, and this type has nothing else.
+    /// Parses only the header of any response: the header is always the first field, and this type has no other.
     private static final Parser<CompactionResponse> HEADER =
             DiscardUnknownFieldsParser.wrap(CompactionResponse.parser());
 
@@ -110,7 +110,8 @@ final class KvProxy {
         return then(send(txns, caller, request), () -> invalidate(request));
     }
 
-    /// A client whose comparison fails usually reads the compared key next, and must not get the value that it has.
+    /// Also invalidates the compared keys: after a failed comparison a client usually rereads the key, and must not
+    /// get the same stale value.
     private void invalidate(TxnRequest txn) {
         txn.getCompareList().forEach(compare -> cache.invalidate(compare.getKey(), compare.getRangeEnd()));
         List.of(txn.getSuccessList(), txn.getFailureList()).forEach(ops -> ops.forEach(this::invalidate));
@@ -128,7 +129,7 @@ final class KvProxy {
         }
     }
 
-    /// Runs `invalidation` when a call ends in any way, and before its result is passed on.
+    /// Runs `invalidation` when the call completes, successfully or not, before its result is propagated.
     static CompletableFuture<ByteString> then(CompletableFuture<ByteString> call, Runnable invalidation) {
         var result = new CompletableFuture<ByteString>();
         var _ = call.whenComplete((response, failure) -> {

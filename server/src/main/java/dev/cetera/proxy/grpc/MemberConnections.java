@@ -43,7 +43,8 @@ final class MemberConnections implements AutoCloseable {
             .setCountOnly(true)
             .build();
 
-    /// A member that has a leader and refuses the proxy's own identity serves clients that bring a token.
+    /// Errors that count as healthy: a member that has a leader and rejects the proxy's own identity still serves
+    /// clients that present a token.
     private static final Set<String> HEALTHY_REFUSALS =
             Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text());
 
@@ -52,7 +53,7 @@ final class MemberConnections implements AutoCloseable {
     private final Transport transport;
     private final boolean encrypted;
 
-    /// Runs the transport's callbacks, none of which waits.
+    /// Runs the transport's callbacks, none of which blocks.
     private final ForkJoinPool callbacks = new ForkJoinPool(
             Runtime.getRuntime().availableProcessors(), ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
@@ -89,7 +90,8 @@ final class MemberConnections implements AutoCloseable {
         }
     }
 
-    /// Members take the common name as the user of every call without a token, so all clients would have its roles.
+    /// Rejects a certificate with a common name. Members use it as the user of every call without a token, so all
+    /// clients would get that user's roles.
     private static void requireNoCommonName(String file) {
         String name;
         try {
@@ -129,7 +131,7 @@ final class MemberConnections implements AutoCloseable {
                 });
     }
 
-    /// A proxy that uses TLS never changes to a member's cleartext URL.
+    /// Updates the endpoints from the member list. A proxy that uses TLS never switches to a member's cleartext URL.
     private void useMembers(MemberListResponse list) {
         var urls = list.getMembersList().stream()
                 .filter(member -> !member.getIsLearner())
@@ -157,7 +159,8 @@ final class MemberConnections implements AutoCloseable {
         });
     }
 
-    /// The pool's threads end by themselves when they are idle; the transport still needs them while it closes.
+    /// Closes the transport but not the callback pool, which the transport needs while closing. Idle pool threads
+    /// exit on their own.
     @Override
     public void close() {
         transport.close();

@@ -50,7 +50,8 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             LockGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor());
 
-    /// Methods that change keys, history or permissions in ways that their request does not show.
+    /// Methods that clear the whole cache, because they change keys, history or permissions that cannot be derived
+    /// from the request.
     private static final Set<MethodDescriptor<?, ?>> CLEAR_CACHE = Set.of(
             KVGrpc.getCompactMethod(),
             LeaseGrpc.getLeaseRevokeMethod(),
@@ -79,12 +80,12 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             new RangeCache(Math.min(MAX_CACHE_BYTES, Runtime.getRuntime().maxMemory() / 16), System::nanoTime);
     private final WatchCoalescer watches;
 
-    /// Apart from `relays`, so that no snapshot delays a renewal.
+    /// Separate from `relays`, so that a snapshot transfer cannot delay a lease renewal.
     private final ProxyThread leases;
 
     private final ProxyThread relays;
 
-    /// What the flags say about the services. Immutable.
+    /// The service options, derived from the flags. Immutable.
     ///
     /// @param ordered see `--experimental-serializable-ordering`
     /// @param logged whether every call is logged
@@ -171,7 +172,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
                         new CallObserver<>(handler, metrics.grpc.of(method), logged)));
     }
 
-    @SuppressWarnings("unchecked") // a message's parser makes messages of its own type
+    @SuppressWarnings("unchecked") // a message's parser returns messages of the same type
     private static <Q extends Message> Parser<Q> parser(MethodDescriptor<Q, ?> method) {
         var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
         return (Parser<Q>)

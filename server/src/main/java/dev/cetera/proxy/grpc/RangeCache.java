@@ -12,13 +12,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Responses to serializable ranges, by credentials and request.
+/// Caches responses to serializable range requests, keyed by credentials and request.
 ///
 /// An entry is reserved before its request is sent and filled by the response, so a write that completes in between
-/// invalidates it too. The proxy cannot see writes and permission changes that bypass it; [#MAX_AGE] bounds how long
-/// they go unnoticed. Thread-safe.
+/// invalidates it too. The proxy cannot see writes and permission changes that bypass it; [#MAX_AGE] bounds the
+/// resulting staleness. Thread-safe.
 final class RangeCache {
-    /// Counted from when the request was sent.
+    /// The lifetime of an entry, measured from when its request was sent.
     static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     static final int MAX_ENTRIES = 2048;
@@ -27,7 +27,7 @@ final class RangeCache {
 
     private record Key(Credentials caller, RangeRequest request) {}
 
-    /// A place in the cache. Guarded by the cache.
+    /// A cache entry. Guarded by the cache's lock.
     static final class Entry {
         private final Key key;
         private final long sentNanos;

@@ -29,7 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Presents proxies in place of members, so that clients that synchronize their endpoints stay behind them. With a
+/// Lists proxies instead of members, so that clients that synchronize their endpoints keep using the proxies. With a
 /// resolver prefix, each proxy keeps the key `PREFIX/ADDRESS` on a lease, in the format of etcd's name resolver, and
 /// lists all such keys. Thread-safe.
 final class Registration implements AutoCloseable {
@@ -48,7 +48,7 @@ final class Registration implements AutoCloseable {
 
     private volatile @Nullable Thread thread;
 
-    /// 0 for none.
+    /// The lease ID of the registration, or 0 if there is none.
     private volatile long lease;
 
     /// @param prefix empty if proxies do not register
@@ -102,7 +102,8 @@ final class Registration implements AutoCloseable {
         }
     }
 
-    /// A stream with a single request is a unary call on the wire.
+    /// Renews the lease and returns whether it still exists. On the wire, a stream with a single request equals a
+    /// unary call.
     private boolean renew() throws ExecutionException, InterruptedException {
         var once = LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
                 .setType(MethodDescriptor.MethodType.UNARY)
@@ -157,7 +158,7 @@ final class Registration implements AutoCloseable {
                 .toByteString();
     }
 
-    /// Skips a value that is no proxy's registration.
+    /// Parses a registration. Returns an empty stream if the value is not a proxy registration.
     private static Stream<Member> member(KeyValue registration) {
         try {
             var entry = GSON.fromJson(registration.getValue().toStringUtf8(), Entry.class);

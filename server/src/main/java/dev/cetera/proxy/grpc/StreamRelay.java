@@ -18,12 +18,12 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Relays one call with a single request and a stream of responses, such as `Snapshot`. It asks the member for the next
-/// response only when the client can take it.
+/// Relays one server-streaming call, such as `Snapshot`. It requests the next response from the member only when the
+/// client is ready for it.
 ///
-/// The listener methods run on the event loop and only submit tasks. All else is confined to the route's thread.
+/// The listener methods run on the event loop and only submit tasks. Everything else is confined to the route's thread.
 final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
-    /// How the calls of one method are relayed. Immutable.
+    /// The relay configuration of one method. Immutable.
     record Route<Q>(
             Upstream upstream,
             Executor thread,

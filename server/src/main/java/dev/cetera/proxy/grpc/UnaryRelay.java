@@ -14,10 +14,10 @@ import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Serves one unary call by an [Operation]. When the client cancels or its deadline passes, the operation is cancelled,
-/// and with it the call to the member. Confined to the call's event loop, except for the response.
+/// Serves one unary call with an [Operation]. If the client cancels or its deadline expires, the operation and its
+/// upstream call are canceled. Confined to the call's event loop, except for sending the response.
 final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteString> {
-    /// Not "too many requests", which would tell the client that a write had no effect.
+    /// Deliberately not "too many requests", which would imply that a write had no effect.
     private static final Status OVERLOADED =
             Status.UNAVAILABLE.withDescription("grpcproxy: response dropped because too many are unread");
 
@@ -53,7 +53,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         };
     }
 
-    /// Returns `next`, whose cancellation now also cancels `source`.
+    /// Returns `next`, after arranging that canceling it also cancels `source`.
     static <T> CompletableFuture<T> cancelling(CompletableFuture<?> source, CompletableFuture<T> next) {
         var _ = next.whenComplete((_, _) -> source.cancel(false));
         return next;

@@ -11,11 +11,11 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses the endpoint for a connection: among those of the lowest priority, at random by weight (RFC 2782), or in
-/// turn if none has a weight. An endpoint that failed recently is chosen only when no other is left, so that a
-/// restarted single member is reachable at once. Thread-safe.
+/// Chooses the endpoint for a connection among those with the lowest priority value: at random by weight (RFC 2782), or
+/// round-robin if none has a weight. An endpoint that failed recently is used as a last resort, so that a restarted
+/// single member is reachable immediately. Thread-safe.
 final class EndpointSelector {
-    /// The weight of an endpoint with weight 0, relative to one with weight 1, is the inverse of this.
+    /// An endpoint with weight 1 is chosen this many times as often as one with weight 0.
     private static final long WEIGHT_SCALE = 100;
 
     private final List<Endpoint> endpoints;

@@ -7,8 +7,8 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
-/// Copies the bytes of one connection to another, and closes that one when its own ends. It stops reading while the
-/// other connection is not writable. Confined to the event loop that both connections share.
+/// Copies the bytes of one connection to another, and closes the target when the source closes. It stops reading while
+/// the target is not writable. Confined to the event loop that both connections share.
 final class Relay extends ChannelInboundHandlerAdapter {
     private final Channel other;
     private boolean used;
@@ -52,6 +52,6 @@ final class Relay extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        var _ = ctx.close(); // a reset by either side is an ordinary end
+        var _ = ctx.close(); // a reset by either side is a normal close
     }
 }

@@ -44,7 +44,7 @@ public final class TcpProxy implements AutoCloseable {
     /// @param weight from its SRV record, or 0
     public record Endpoint(PeerUrl url, int priority, int weight) {}
 
-    /// Starts to accept connections.
+    /// Starts accepting connections.
     public TcpProxy(EventLoops eventLoops, InetSocketAddress address, List<Endpoint> endpoints, Duration retryDelay)
             throws BindFailure {
         this.retryDelay = retryDelay;
@@ -84,12 +84,14 @@ public final class TcpProxy implements AutoCloseable {
         clients.close().awaitUninterruptibly();
     }
 
-    /// Dials endpoints for one client until one accepts, and then gives way to a [Relay]. Confined to the event loop.
+    /// Dials endpoints for one client until one accepts, then replaces itself with a [Relay]. Confined to the event
+    /// loop.
     private final class Connecting extends ChannelInboundHandlerAdapter {
         private final Channel client;
         private final List<PeerUrl> tried = new ArrayList<>();
 
-        /// Epoll reads a socket that its peer has closed even while reading is off. The receive buffer bounds this.
+        /// Data received before a member is connected: epoll reads a socket closed by its peer even with
+        /// auto-read off. Bounded by the receive buffer.
         private final List<Object> early = new ArrayList<>();
 
         Connecting(Channel client) {

@@ -14,8 +14,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The file `proxy/cluster` of a data directory, in etcd's format: the peer URLs that the proxy saw last. It lets a
-/// restarted proxy find a cluster whose initial members are gone. Writes are atomic. Confined to one thread at a time.
+/// The file `proxy/cluster` of a data directory, in etcd's format. It stores the last known peer URLs, so that a
+/// restarted proxy can find a cluster whose initial members are gone. Writes are atomic. Confined to one thread at a
+/// time.
 public final class ClusterFile {
     private final Path directory;
     private final Path path;
@@ -53,7 +54,7 @@ public final class ClusterFile {
         return new IOException(path + " holds no list of peer URLs; delete it to use the flags again", cause);
     }
 
-    /// Creates the directory that marks the data directory as a proxy's.
+    /// Creates the directory that marks the data directory as belonging to a proxy.
     void createDirectory() throws IOException {
         Disk.real().createDirectories(directory);
     }

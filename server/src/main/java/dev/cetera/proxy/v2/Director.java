@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 
-/// Keeps the list of the members' client URLs, by asking their peer URLs periodically. A refresh that fails leaves the
-/// list as it is. Thread-safe; [#run] has a thread of its own.
+/// Maintains the list of the members' client URLs by polling their peer URLs. A failed refresh leaves the list
+/// unchanged. Thread-safe; [#run] has its own thread.
 final class Director implements Runnable {
     private static final Log LOG = Log.of("proxy/httpproxy");
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -32,7 +32,7 @@ final class Director implements Runnable {
     /// In random order, so that the proxies of a cluster prefer different members.
     private volatile List<PeerUrl> endpoints = List.of();
 
-    // ---- the refreshing thread's ----
+    // State confined to the refresh thread
     private List<String> peerUrls;
     private List<String> stored = List.of();
 

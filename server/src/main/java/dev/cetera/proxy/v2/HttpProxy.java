@@ -30,7 +30,8 @@ import java.util.UUID;
 /// A running v2 proxy. It forwards every HTTP request, except those for its own two paths, to a member's client URL.
 /// It does not serve gRPC. Thread-safe.
 public final class HttpProxy implements AutoCloseable {
-    /// What a timeout of 2^63 milliseconds or more is reduced to; Netty counts the dial timeout in an `int`.
+    /// The cap on all timeouts, including unsigned values of 2^63 milliseconds or more. Netty stores the dial
+    /// timeout in an `int`.
     private static final long MAX_MILLIS = Integer.MAX_VALUE;
 
     private static final Duration MIN_REFRESH_INTERVAL = Duration.ofMillis(100);
@@ -39,15 +40,15 @@ public final class HttpProxy implements AutoCloseable {
     private final MuxListener listener;
     private final Thread refresher;
 
-    /// The TLS of the proxy's own connections.
+    /// The TLS configuration of the proxy's outgoing connections.
     ///
     /// @param peers for the members' peer URLs
-    /// @param clients for their client URLs
+    /// @param clients for the members' client URLs
     public record Outgoing(ClientTls peers, ClientTls clients) {}
 
-    /// Starts to serve, with status 503 until a member has responded.
+    /// Starts the proxy. It returns status 503 until a member has responded.
     ///
-    /// @param peerUrls where to ask for the members
+    /// @param peerUrls the URLs from which to fetch the member list
     public HttpProxy(
             EventLoops eventLoops,
             Config config,
@@ -89,7 +90,7 @@ public final class HttpProxy implements AutoCloseable {
                 },
                 ConnectionTimeouts.DEFAULT);
         try {
-            file.createDirectory(); // only now, because it decides what every later start is
+            file.createDirectory(); // only after binding, because it makes every later start a proxy start
             listener.serve(DirectServices.NONE.services(), new HttpRouter(routes));
         } catch (IOException failed) {
             listener.close();
@@ -125,7 +126,7 @@ public final class HttpProxy implements AutoCloseable {
                 "/v2/config/local/proxy", endpoints, "/metrics", OpsRoutes.prometheus(context.metrics().registry));
     }
 
-    /// The addresses that have a port, in the order of the listen URLs.
+    /// Returns the bound TCP addresses, in the order of the listen URLs.
     public List<InetSocketAddress> addresses() {
         return listener.addresses();
     }

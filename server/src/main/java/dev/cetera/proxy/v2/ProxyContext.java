@@ -5,12 +5,12 @@ import dev.cetera.metrics.HttpProxyMetrics;
 import dev.cetera.peer.client.Dialer;
 import java.time.Duration;
 
-/// What all connections of a v2 proxy share. Thread-safe.
+/// The state shared by all connections of a v2 proxy. Thread-safe.
 ///
-/// @param via this process's entry in the `Via` header, by which it recognizes its own requests
-/// @param readTimeout the longest silence of a member during a request; zero for none
-/// @param writeTimeout the time for sending a request; zero for none
-/// @param bodies the budget of request bodies
+/// @param via this process's entry in the `Via` header, used to detect loops
+/// @param readTimeout how long a member connection may be idle during a request; zero for no limit
+/// @param writeTimeout the time limit for sending a request; zero for no limit
+/// @param bodies the memory budget for request bodies
 record ProxyContext(
         Director director,
         Dialer dialer,

@@ -20,11 +20,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Collects the requests of one client connection, one at a time, and gives them to a [Forwarder]. A request is read
-/// whole, so that it can go to another member if the first is down. Requests for the proxy's own paths, and malformed
-/// ones, go on to the router. Confined to the event loop.
+/// Buffers the requests of one client connection, one at a time, and passes them to a [Forwarder]. A request is read
+/// completely, so that it can be retried on another member. Requests for the proxy's own paths, and malformed ones, are
+/// passed to the router. Confined to the event loop.
 final class RequestHandler extends ChannelInboundHandlerAdapter {
-    /// Above the 10 MiB of a v2 form.
+    /// Larger than the 10 MiB limit of a v2 form.
     static final int MAX_BODY_BYTES = 16 << 20;
 
     private final ProxyContext proxy;
@@ -33,10 +33,10 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private @Nullable Forwarder forwarder;
     private MemoryBudget.@Nullable Account account;
 
-    /// Covers the latest request with a body, until a member has responded to it.
+    /// The memory reserved for the latest request body, held until a member responds.
     private @Nullable Reservation reservation;
 
-    /// The request whose body is arriving; null if the current one is the router's.
+    /// The request whose body is being received; null if the router handles the current request.
     private @Nullable HttpRequest head;
 
     private ByteBuf body = Unpooled.EMPTY_BUFFER;
@@ -123,7 +123,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         forwarder.forward(request, content);
     }
 
-    /// The rest of the request is not read, so the connection ends.
+    /// Rejects the request and closes the connection, because the rest of the request is not read.
     private void refuse(ChannelHandlerContext ctx, HttpResponseStatus status) {
         if (head != null) {
             head = null;

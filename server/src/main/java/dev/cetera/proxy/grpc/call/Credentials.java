@@ -9,9 +9,9 @@ import java.util.Map;
 /// The metadata of a client's call that can change a member's response: its token, and whether it requires a leader.
 ///
 /// Calls share a cached response, an upstream watch or a lease renewal only if their credentials are equal. A member
-/// would treat such calls alike, so sharing never shows one caller what only another may read. Immutable.
+/// would treat such calls identically, so sharing never exposes data that a caller may not read. Immutable.
 public record Credentials(Map<String, String> metadata) {
-    /// Those of the proxy's own calls.
+    /// The credentials of the proxy's own calls.
     public static final Credentials NONE = new Credentials(Map.of());
 
     public Credentials {
@@ -29,7 +29,7 @@ public record Credentials(Map<String, String> metadata) {
         return new Credentials(kept);
     }
 
-    /// The settings of an upstream call on this caller's behalf.
+    /// Returns the settings for an upstream call on this caller's behalf.
     public CallSettings settings() {
         return new CallSettings(null, metadata, null);
     }

@@ -41,12 +41,12 @@ public final class Encoded {
 
     private Encoded() {}
 
-    /// Returns the method with responses that stay encoded.
+    /// Returns a copy of the method whose responses are not parsed.
     public static <Q> MethodDescriptor<Q, ByteString> responses(MethodDescriptor<Q, ?> method) {
         return method.toBuilder(method.getRequestMarshaller(), MARSHALLER).build();
     }
 
-    /// Parses a message, whose byte fields then share its memory.
+    /// Parses a message. Its byte fields alias the input.
     ///
     /// @throws io.grpc.StatusRuntimeException if the message is malformed
     public static <A> A parse(ByteString message, Parser<A> parser) {
@@ -66,7 +66,7 @@ public final class Encoded {
         return message -> change.apply(parse(message, parser)).toByteString();
     }
 
-    /// Has the interfaces through which gRPC and the listener copy a message straight into their buffers.
+    /// Implements the interfaces that let gRPC and the listener copy a message directly into their buffers.
     private static final class MessageStream extends FilterInputStream implements KnownLength, Drainable {
         MessageStream(InputStream bytes) {
             super(bytes);

@@ -19,7 +19,7 @@ import dev.cetera.api.mvccpb.KeyValue;
 /// Adds the prefix of `--namespace` to the keys of requests, and removes it from those of responses. An empty prefix
 /// changes nothing. Immutable.
 public record Namespace(ByteString prefix) {
-    /// As a range end: no upper bound.
+    /// The range end that means "no upper bound".
     public static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
     public boolean isEmpty() {
@@ -37,12 +37,12 @@ public record Namespace(ByteString prefix) {
         return UNBOUNDED;
     }
 
-    /// Translates the end of a range.
+    /// Maps a range end into the namespace.
     public ByteString end(ByteString end) {
         return end.isEmpty() ? end : end.equals(UNBOUNDED) ? prefixEnd(prefix) : prefix.concat(end);
     }
 
-    /// An empty single key stays empty, so that the member rejects it.
+    /// Prefixes a key. An empty single key stays empty, so that the member rejects it.
     private ByteString key(ByteString key, ByteString end) {
         return key.isEmpty() && end.isEmpty() ? key : prefix.concat(key);
     }
@@ -119,7 +119,7 @@ public record Namespace(ByteString prefix) {
         return builder.build();
     }
 
-    /// Also drops the lease's keys outside the namespace.
+    /// Removes the prefix from the lease's keys and drops those outside the namespace.
     public LeaseTimeToLiveResponse remove(LeaseTimeToLiveResponse response) {
         var keys = response.getKeysList().stream()
                 .filter(key -> key.startsWith(prefix))

@@ -35,7 +35,7 @@ public final class ProxyThread implements Executor, AutoCloseable {
             task.run();
         } catch (RuntimeException | Error failed) {
             if (executor.isShutdown()) {
-                return; // the task used a connection or an event loop that was closed under it
+                return; // the task used a connection or an event loop that was closed concurrently
             }
             fatal.accept(failed);
         }

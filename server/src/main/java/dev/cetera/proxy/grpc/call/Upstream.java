@@ -13,14 +13,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The proxy's calls to the members, over the client's transport. A request that may have reached a member is never
-/// repeated: the proxy's own clients decide that. Thread-safe.
+/// Sends the proxy's calls to the members over the client's transport. A request that may have reached a member is
+/// never retried; that is left to the proxy's clients. Thread-safe.
 public final class Upstream {
     private final Transport transport;
 
-    /// Receives the events of an upstream stream, on the executor that was given with it.
+    /// Receives the events of an upstream stream, on the executor passed to [Upstream#open].
     public interface StreamObserver<A> {
-        /// The stream accepts requests from now on.
+        /// Called when the stream is ready to accept requests.
         void opened();
 
         void message(A message);
@@ -32,8 +32,8 @@ public final class Upstream {
         this.transport = transport;
     }
 
-    /// Sends a request as soon as a member is connected. Cancelling the future cancels the call. [Status#fromThrowable]
-    /// gives the status of a failure.
+    /// Sends a request as soon as a member is connected. Canceling the future cancels the call.
+    /// [Status#fromThrowable] returns the status of a failure.
     public <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, CallSettings settings) {
         return transport.call(
                 method,
@@ -44,10 +44,10 @@ public final class Upstream {
                 failure -> status(failure).asRuntimeException());
     }
 
-    /// Opens a stream as soon as a member is connected. The observer hears `opened` before any message.
+    /// Opens a stream as soon as a member is connected. The observer receives `opened` before any message.
     ///
-    /// @param failed an earlier stream whose member is to be avoided, or null
-    /// @param executor runs its tasks one at a time, and none before the current one has returned
+    /// @param failed an earlier stream whose member should be avoided, or null
+    /// @param executor must run tasks serially, and start none before the current task has returned
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
             CallSettings settings,
@@ -76,7 +76,8 @@ public final class Upstream {
         return failure.origin() == CallFailure.Origin.CLOSED ? Refusal.STOPPED.status() : failure.status();
     }
 
-    /// Whether an endless stream ended because its member or the connection did, rather than by a refusal.
+    /// Returns whether a long-lived stream ended because its member or connection went away, rather than being
+    /// rejected.
     public static boolean isConnectionLoss(Status status) {
         return switch (status.getCode()) {
             case OK, CANCELLED, INTERNAL -> true;

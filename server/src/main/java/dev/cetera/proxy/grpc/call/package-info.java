@@ -1,4 +1,4 @@
-/// What the services of the gRPC proxy share: credentials, key namespaces and calls to the members.
+/// Classes shared by the services of the gRPC proxy: credentials, key namespaces and upstream calls.
 @NullMarked
 package dev.cetera.proxy.grpc.call;
 

@@ -22,10 +22,11 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/// One client's watch stream. It reads a request only after the previous one has been handled and while the client
-/// reads, so creations are confirmed in order and responses cannot pile up.
+/// One client's watch stream. It reads a request only after the previous one has been handled and while the client is
+/// reading, so watches are confirmed in order and responses cannot accumulate.
 ///
-/// The listener methods run on the event loop and only submit tasks. All else is confined to the coalescer's thread.
+/// The listener methods run on the event loop and only submit tasks. Everything else is confined to the coalescer's
+/// thread.
 final class ClientStream extends ServerCall.Listener<InputStream> {
     private static final long NO_WATCH = -1;
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -38,10 +39,10 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
     private final ResponseWriter writer;
     private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
 
-    /// Watchers that may have something to send, served in turn.
+    /// Watchers that may have something to send, served round-robin.
     private final Queue<Watcher> queue = new ArrayDeque<>();
 
-    /// The watchers for which the current progress request is not settled.
+    /// The watchers that still await an upstream response to the current progress request.
     private final Set<Watcher> unconfirmed = new HashSet<>();
 
     private boolean progressRequested;
@@ -76,7 +77,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         hub.thread.execute(this::release);
     }
 
-    // ---- requests ----
+    // Requests
 
     private void handle(WatchRequest request) {
         if (closed) {
@@ -133,7 +134,8 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         return WatchResponse.newBuilder().setHeader(hub.header());
     }
 
-    /// Called when the watcher's source is established at a member. Confirms its creation, if that is still to do.
+    /// Called when a member has established the watcher's upstream watch. Sends the `created` response, unless
+    /// already sent.
     void confirm(Watcher watcher, ResponseHeader current) {
         if (!watcher.created) {
             watcher.created = true;
@@ -152,7 +154,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         enqueue(watcher);
     }
 
-    /// Ends a watcher with a response that cancels or refuses it.
+    /// Ends a watcher with a cancellation or rejection response.
     void end(Watcher watcher, WatchResponse response) {
         if (watcher.ended) {
             return;
@@ -168,7 +170,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         }
     }
 
-    // ---- responses ----
+    // Responses
 
     void enqueue(Watcher watcher) {
         if (!watcher.queued) {
@@ -233,7 +235,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         }
     }
 
-    // ---- progress ----
+    // Progress
 
     private void requestProgress() {
         if (progressRequested) {
@@ -255,9 +257,9 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         return unconfirmed.contains(watcher);
     }
 
-    /// A client applies a response without a watch ID to all its watches and resumes them after that revision. It is
-    /// therefore sent only for a revision that every watcher has reached and none has passed. Otherwise each
-    /// watcher gets a notification of its own.
+    /// Responds to the current progress request. A client applies a response without a watch ID to all its watches
+    /// and resumes them after that revision, so one is sent only for a revision that every watcher has reached and
+    /// none has passed. Otherwise each watcher gets its own notification.
     private void respondToProgressRequest() {
         var active = watchers.values().stream().filter(each -> each.created).toList();
         long common = active.stream().mapToLong(Watcher::completeRevision).min().orElse(0);
@@ -277,7 +279,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         }
     }
 
-    /// Sends nothing to a watcher that waits for a future revision.
+    /// Sends a progress notification, unless the watcher is waiting for a future revision.
     private void notifyProgress(Watcher watcher) {
         long revision = watcher.completeRevision();
         if (revision > 0 && revision <= hub.header().getRevision()) {
@@ -293,7 +295,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
                 .build();
     }
 
-    // ---- end ----
+    // Termination
 
     void resetIfStalled() {
         writer.resetIfStalled();

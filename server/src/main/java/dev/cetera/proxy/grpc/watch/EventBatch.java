@@ -11,7 +11,7 @@ import java.util.List;
 /// The events of one upstream response, encoded once for all watchers. A batch holds whole revisions in ascending
 /// order. Immutable.
 final class EventBatch {
-    /// The heap of a batch and its entries in the buffers, beside its arrays' contents.
+    /// The heap size of a batch and its buffer entries, excluding the array contents.
     private static final int OVERHEAD_BYTES = 256;
 
     private static final int INDEX_BYTES_PER_EVENT = Long.BYTES + Integer.BYTES;
@@ -23,7 +23,7 @@ final class EventBatch {
     private final byte[] events;
     private final long[] revisions;
 
-    /// Where each event starts in `events`, and then the length of that array.
+    /// The offset of each event in `events`, followed by the length of that array.
     private final int[] offsets;
 
     /// @param received at least one event

@@ -11,13 +11,13 @@ import io.grpc.Status;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Writes the responses of one watch stream to its connection in bulk, and counts those that have not left yet.
-/// Confined to the coalescer's thread after construction; the counts fall on the event loop.
+/// Writes the responses of one watch stream to its connection in batches, and tracks the unsent bytes. Confined to the
+/// coalescer's thread after construction; the counters are decremented on the event loop.
 final class ResponseWriter {
-    /// Unsent bytes at which a stream is given no further response.
+    /// The number of unsent bytes at which the stream stops accepting responses.
     private static final int WINDOW_BYTES = 128 << 10;
 
-    /// The heap of one write, beside its messages.
+    /// The heap overhead of one write, excluding its messages.
     private static final int WRITE_BYTES = 512;
 
     private final WatchCoalescer hub;
@@ -29,9 +29,9 @@ final class ResponseWriter {
     private final AtomicLong unsent = new AtomicLong();
     private volatile boolean stalled;
 
-    /// Must be called while the call starts.
+    /// Must be called from `startCall`.
     ///
-    /// @param ready runs on the coalescer's thread when the window has opened again
+    /// @param ready runs on the coalescer's thread when the window reopens
     ResponseWriter(WatchCoalescer hub, ServerCall<?, ByteString> call, Runnable ready) {
         this.hub = hub;
         this.call = call;
@@ -51,7 +51,7 @@ final class ResponseWriter {
         flushIfFull();
     }
 
-    /// Writes the events of a batch from the watcher's position on.
+    /// Writes the events of a batch, starting at the watcher's position.
     void write(EventBatch batch, Watcher watcher) {
         int maxBytes = watcher.acceptsFragments ? hub.limits.fragmentBytes() : Integer.MAX_VALUE;
         batch.writeTo(framer, watcher.position, watcher.encodedId, maxBytes);
@@ -90,7 +90,8 @@ final class ResponseWriter {
         return before >= limit && before - decrease < limit;
     }
 
-    /// Resets the stream if responses are unsent and none has left since the previous call. Its client then resumes.
+    /// Resets the stream if it has unsent responses and has sent none since the previous call. The client then
+    /// resumes its watches.
     void resetIfStalled() {
         if (stalled) {
             connection.abort(stream);

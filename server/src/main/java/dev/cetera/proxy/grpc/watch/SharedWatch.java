@@ -15,17 +15,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// One watch at a member, its recent events, and the watchers that read them. It has an upstream stream of its own, so
-/// that a progress response concerns exactly this watch. After a connection loss it resumes, on another member if
-/// possible.
+/// One upstream watch, its recent events, and the watchers that read them. It has its own upstream stream, so that a
+/// progress response applies to exactly this watch. After a connection loss it resumes, on another member if possible.
 ///
 /// Invariant: the buffer holds every matching event in `[from, next)`, and no attached watcher's position is below
 /// `from`. A watcher that falls further behind is detached. Confined to the coalescer's thread.
 final class SharedWatch {
-    /// History that is kept although no watcher needs it, for clients that resume.
+    /// The history retained for resuming clients even if no attached watcher needs it.
     private static final long HISTORY_BYTES = 64 << 10;
 
-    /// Responses that may wait in the thread's queue.
+    /// The maximum number of upstream responses queued on the thread.
     private static final int WINDOW = 4;
 
     private static final long UNKNOWN = Long.MAX_VALUE;
@@ -34,7 +33,7 @@ final class SharedWatch {
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
 
-    /// Makes clients create their watches again, with a fresh token, and so get the member's own verdict.
+    /// Makes clients recreate their watches with a fresh token, so that they get the member's own response.
     private static final Status NOT_RESUMED =
             Status.UNAVAILABLE.withDescription("grpcproxy: the member refused to resume a watch");
 
@@ -43,10 +42,10 @@ final class SharedWatch {
     private final WatchCoalescer hub;
     private final Set<Watcher> watchers = new LinkedHashSet<>();
 
-    /// By last revision.
+    /// The buffered batches, keyed by last revision.
     private final TreeMap<Long, EventBatch> buffer = new TreeMap<>();
 
-    /// The watchers that the progress request in flight is for, and those that asked after it was sent.
+    /// The watchers waiting for the progress request in flight, and those that requested progress after it was sent.
     private final Set<Watcher> awaitingProgress = new LinkedHashSet<>();
     private final Set<Watcher> awaitingNextProgress = new LinkedHashSet<>();
 
@@ -64,7 +63,7 @@ final class SharedWatch {
 
     private boolean closed;
 
-    /// @param start the start revision; 0 for the member's next
+    /// @param start the start revision, or 0 for the member's next revision
     SharedWatch(WatchCoalescer hub, WatchKey key, long start) {
         this.hub = hub;
         this.key = key;
@@ -104,10 +103,10 @@ final class SharedWatch {
         }
     }
 
-    /// Closes the upstream watch after its last watcher.
+    /// Detaches a watcher, and closes the upstream watch if it was the last one.
     void detach(Watcher watcher) {
         watcher.source = null;
-        watcher.progressArrived = 0; // it holds only after this buffer's events
+        watcher.progressArrived = 0; // valid only after this buffer's events have been sent
         watchers.remove(watcher);
         awaitingProgress.remove(watcher);
         awaitingNextProgress.remove(watcher);
@@ -119,7 +118,7 @@ final class SharedWatch {
         }
     }
 
-    /// Moves the watchers that `other` covers to it. Returns whether those were all.
+    /// Moves every watcher whose position `other` covers to `other`. Returns whether no watcher is left.
     boolean mergeInto(SharedWatch other) {
         for (var watcher : List.copyOf(watchers)) {
             if (other.covers(watcher)) {
@@ -133,7 +132,7 @@ final class SharedWatch {
     void requestProgress(Watcher watcher) {
         awaitingNextProgress.add(watcher);
         if (awaitingProgress.isEmpty()) {
-            hub.thread.execute(this::startProgressRound); // after the stream's other watchers have asked
+            hub.thread.execute(this::startProgressRound); // so that the stream's other watchers join the round
             awaitingProgress.add(watcher);
         }
     }
@@ -144,14 +143,15 @@ final class SharedWatch {
         sendProgressRequest();
     }
 
-    /// Also called periodically, because etcd drops a request that arrives while its watcher is catching up.
+    /// Sends a progress request if a watcher awaits one. Also called periodically, because etcd drops a request
+    /// that arrives while its watcher is catching up.
     void sendProgressRequest() {
         if (header != null && !closed && !(awaitingProgress.isEmpty() && awaitingNextProgress.isEmpty())) {
             attempt.call.send(PROGRESS);
         }
     }
 
-    /// Drops the oldest batch, and detaches the watchers that have not been sent it.
+    /// Drops the oldest batch, and detaches the watchers that have not received it.
     void evictOldest() {
         var batch = buffer.pollFirstEntry().getValue();
         bufferBytes -= batch.heapBytes();
@@ -190,7 +190,7 @@ final class SharedWatch {
             live &= watcher.position > current.getRevision();
         }
         sendProgressRequest();
-        if (live) { // otherwise the member has yet to say whether the start revision is compacted
+        if (live) { // otherwise the member may still report the start revision as compacted
             hub.merge(this, 0);
         }
     }
@@ -222,8 +222,7 @@ final class SharedWatch {
         }
     }
 
-    /// Advances a watcher that has everything so far over revisions without events, so that a compaction of those does
-    /// not end it.
+    /// Advances a caught-up watcher past revisions without events, so that compacting them does not cancel it.
     private void skipTo(Watcher watcher, long revision) {
         if (watcher.position < revision && batchAt(watcher.position) == null) {
             watcher.position = revision;
@@ -235,7 +234,7 @@ final class SharedWatch {
             evictOldest();
         }
         if (bufferBytes > hub.limits.watchBufferBytes() || hub.isOverBudget()) {
-            hub.flush(); // every reading client advances before any is detached
+            hub.flush(); // lets every reading client advance before any is detached
             while (bufferBytes > hub.limits.watchBufferBytes() && buffer.size() > 1) {
                 evictOldest();
             }

@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the Watch service from as few upstream watches as possible.
 ///
-/// A watcher attaches to a [SharedWatch] whose buffer reaches back to its position. If there is none, it gets a new
-/// one, which merges into the others when it has caught up. The same happens to a watcher that fell out of a buffer,
-/// once its client reads again: the member's history takes the place of a queue per watcher.
+/// A watcher attaches to a [SharedWatch] whose buffer covers its position. If there is none, it gets a new one, which
+/// merges into the others when it has caught up. A watcher that fell behind a buffer is handled the same way once its
+/// client reads again, so the member's history replaces a per-watcher queue.
 ///
 /// Confined to its own thread, except for [#startCall] and [#close].
 public final class WatchCoalescer implements ServerCallHandler<InputStream, ByteString>, AutoCloseable {
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /// The heap of an upstream watch with its gRPC stream.
+    /// The heap size of an upstream watch, including its gRPC stream.
     private static final long SHARED_WATCH_BYTES = 8 << 10;
 
     final Upstream upstream;
@@ -49,7 +49,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     final int maxRequestBytes;
     final Counter sentMessages;
 
-    /// Bytes that were given to connections and have not left yet.
+    /// Bytes passed to connections and not yet sent.
     final AtomicLong unsentBytes = new AtomicLong();
 
     private final GrpcProxyMetrics metrics;
@@ -73,7 +73,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     private long watcherCount;
     private long sharedCount;
 
-    /// @param fatal told of an unexpected exception, after which the proxy must stop
+    /// @param fatal called on an unexpected exception, after which the proxy must stop
     public WatchCoalescer(
             Upstream upstream,
             Namespace namespace,
@@ -106,7 +106,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         thread.close();
     }
 
-    // ---- revisions ----
+    // Revisions
 
     ResponseHeader header() {
         return header;
@@ -118,15 +118,15 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         }
     }
 
-    /// Returns where an upstream watch starts in order to cover `position`: not in the future, where members report no
-    /// progress.
+    /// Returns the start revision for an upstream watch that must cover `position`. It is never a future revision,
+    /// for which members report no progress.
     long startRevision(long position) {
         return header.getRevision() == 0 ? position : Math.min(position, header.getRevision());
     }
 
-    // ---- watchers ----
+    // Watchers
 
-    /// Reserves memory for a new watcher. Returns false if there is none.
+    /// Reserves memory for a new watcher. Returns false if the budget is exhausted.
     boolean admit(Watcher watcher) {
         if (watcherBytes + SHARED_WATCH_BYTES * sharedCount + watcher.heapBytes() > limits.budgetBytes()) {
             return false;
@@ -147,11 +147,11 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         publishGauges();
     }
 
-    /// Finds a source for a new watcher. Before it shares one, a member must accept its token and start revision, and
-    /// name the current revision. If the member does not, the watcher gets an upstream watch with its own start
-    /// revision, and thereby the member's own response.
+    /// Finds an upstream watch for a new watcher. Before the watcher may share one, a probe request checks its
+    /// token and start revision and fetches the current revision. If the probe fails, the watcher gets a new
+    /// upstream watch at its own start revision, and thus the member's own response.
     ///
-    /// @return the request in flight, if there is one
+    /// @return the probe in flight, or null
     @Nullable
     Future<?> create(Watcher watcher) {
         long start = watcher.position;
@@ -225,7 +225,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         metrics.watchersCoalescing.set((double) Math.max(0, watcherCount - sharedCount));
     }
 
-    // ---- buffered events ----
+    // Buffered events
 
     /// @param savedEvents how many more events the member would have sent without coalescing
     void buffered(SharedWatch watch, EventBatch batch, long savedEvents) {
@@ -252,9 +252,9 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         }
     }
 
-    // ---- streams ----
+    // Streams
 
-    /// Has the stream send what it can, after the tasks that are queued now.
+    /// Schedules the stream to send its pending responses after the currently queued tasks.
     void markDirty(ClientStream stream) {
         if (dirty.isEmpty()) {
             thread.execute(this::flush);
@@ -268,7 +268,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         }
     }
 
-    /// Returns whether unsent responses fit their budget. If not, the stream is marked dirty when they do again.
+    /// Returns whether the unsent responses are within their budget. If not, the stream is marked dirty once they are.
     boolean hasCapacityFor(ClientStream stream) {
         if (unsentBytes.get() < limits.budgetBytes()) {
             return true;

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 ///
 /// @param key including the namespace
 record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<FilterType> filters, boolean prevKv) {
-    /// A member watches this key in place of an empty one.
+    /// The key that a member watches if the requested key is empty.
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
     static WatchKey of(Credentials credentials, WatchCreateRequest request, Namespace namespace) {
@@ -31,7 +31,7 @@ record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<Fil
                 request.getPrevKv());
     }
 
-    /// A parsed field would retain its whole request.
+    /// Copies a parsed field, which would otherwise retain its whole request.
     private static ByteString copy(ByteString field) {
         return ByteString.copyFrom(field.asReadOnlyByteBuffer());
     }
@@ -52,7 +52,7 @@ record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<Fil
     }
 
     /// Returns a request that yields the current revision if the caller may read the range and `revision` is not
-    /// compacted. The range stands in the branch that does not run, so it is authorized but not scanned.
+    /// compacted. The range is in the branch that does not run, so it is authorized but not scanned.
     TxnRequest probe(long revision) {
         var range = RangeRequest.newBuilder().setKey(key).setSerializable(true).setCountOnly(true);
         return TxnRequest.newBuilder()

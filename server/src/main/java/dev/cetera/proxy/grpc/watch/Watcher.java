@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One watch of a client.
 ///
-/// Invariant: every matching event before [#position] has been sent, and none from it on. Only the step that sends
-/// events passes them, so a watcher can move between upstream watches without losing or repeating any. Confined to the
-/// coalescer's thread.
+/// Invariant: every matching event before [#position] has been sent, and none at or after it. The position moves past
+/// an event only when that event is sent, so a watcher can move between upstream watches without losing or repeating
+/// events. Confined to the coalescer's thread.
 final class Watcher {
     private static final long HEAP_BYTES = 512;
 
@@ -20,17 +20,18 @@ final class Watcher {
     final boolean wantsProgress;
     final boolean acceptsFragments;
 
-    /// The lowest revision that is still to be sent. It is 0 while a watch that starts now awaits the current revision.
+    /// The lowest revision still to be sent. It is 0 while a watch without a start revision awaits the current
+    /// revision.
     long position;
 
     /// The revision after which the client would resume this watch. Progress must not be reported below it.
     long reported;
 
-    /// The latest revision that a member gave for a progress request. It does not advance [#position], because some
-    /// etcd releases respond before they have sent all earlier events.
+    /// The latest revision that a member returned for a progress request. It does not advance [#position], because
+    /// some etcd releases respond before they have sent all earlier events.
     long confirmed;
 
-    /// Null before the watch is placed, and while it is too far behind.
+    /// The upstream watch. Null before the watcher is attached, and while it is too far behind.
     @Nullable
     SharedWatch source;
 
@@ -38,18 +39,18 @@ final class Watcher {
     @Nullable
     ResponseHeader creation;
 
-    /// Whether that response has been sent.
+    /// Whether the `created` response has been sent.
     boolean created;
 
     boolean ended;
 
-    /// Whether it is in its stream's queue of watchers that may have something to send.
+    /// Whether this watcher is in its stream's send queue.
     boolean queued;
 
     /// Whether a periodic progress notification is to follow the buffered events.
     boolean progressDue;
 
-    /// A member's response to a progress request, which becomes [#confirmed] after the buffered events; or 0.
+    /// The revision of a member's progress response, or 0. It becomes [#confirmed] once the buffered events are sent.
     long progressArrived;
 
     Watcher(ClientStream stream, WatchKey key, long id, WatchCreateRequest request) {
@@ -62,7 +63,7 @@ final class Watcher {
         this.position = request.getStartRevision();
     }
 
-    /// Fixes the revision at which the watch is created, unless that has happened.
+    /// Sets the revision at which the watch is created, unless it is already set.
     void startAfter(ResponseHeader current) {
         if (creation == null) {
             creation = current;
@@ -71,7 +72,7 @@ final class Watcher {
         }
     }
 
-    /// The revision up to which the client has everything.
+    /// Returns the revision up to which the client has received all events.
     long completeRevision() {
         return Math.max(position - 1, confirmed);
     }
