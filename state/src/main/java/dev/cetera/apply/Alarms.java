@@ -9,9 +9,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
 
-/// The alarms that are raised. Each is stored as a key without a value: the encoded [AlarmMember] itself.
+/// The active alarms. Each is stored as a key, the encoded [AlarmMember], with an empty value.
 ///
-/// Confined to the applier, except [#list] and [#raised], which read one volatile list.
+/// Confined to the applier, except for [#list] and [#raised], which read one volatile list.
 public final class Alarms {
     private static final Comparator<AlarmMember> ORDER = Comparator.comparingInt(AlarmMember::getAlarmValue)
             .thenComparing(AlarmMember::getMemberID, Long::compareUnsigned);
@@ -19,16 +19,16 @@ public final class Alarms {
     private final TreeSet<AlarmMember> raised = new TreeSet<>(ORDER);
     private volatile List<AlarmMember> list = List.of();
 
-    /// @throws InvalidProtocolBufferException when a stored key is no alarm
+    /// @throws InvalidProtocolBufferException if a stored key is not a valid alarm
     static Alarms restore(Collection<byte[]> keys) throws InvalidProtocolBufferException {
         var alarms = new Alarms();
         alarms.replaceBy(keys);
         return alarms;
     }
 
-    /// Forgets what was, and takes the stored ones.
+    /// Replaces the active alarms with the stored ones.
     ///
-    /// @throws InvalidProtocolBufferException when a stored key is no alarm; nothing is changed then
+    /// @throws InvalidProtocolBufferException if a stored key is not a valid alarm; the alarms are then unchanged
     void replaceBy(Collection<byte[]> keys) throws InvalidProtocolBufferException {
         var stored = new ArrayList<AlarmMember>(keys.size());
         for (var key : keys) {
@@ -44,7 +44,7 @@ public final class Alarms {
     }
 
     public boolean raised(AlarmType type) {
-        // Asked for every change: nearly always of an empty list, which a stream would cost more to look at.
+        // Called for every write. The list is almost always empty, so a loop is cheaper than a stream.
         for (var alarm : list) {
             if (alarm.getAlarm() == type) {
                 return true;
@@ -53,14 +53,14 @@ public final class Alarms {
         return false;
     }
 
-    /// False when it was raised already.
+    /// Activates an alarm. Returns false if it was already active.
     boolean raise(AlarmMember alarm) {
         boolean fresh = raised.add(alarm);
         list = List.copyOf(raised);
         return fresh;
     }
 
-    /// False when it was not raised.
+    /// Deactivates an alarm. Returns false if it was not active.
     boolean disarm(AlarmMember alarm) {
         boolean was = raised.remove(alarm);
         list = List.copyOf(raised);

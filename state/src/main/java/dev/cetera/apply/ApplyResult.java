@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The effects of one applied entry that the caller of the state machine must act on.
 public sealed interface ApplyResult {
-    /// It was applied before the last stop, or says nothing.
+    /// The entry was already applied before the last restart, or is a no-op.
     record Nothing() implements ApplyResult {}
 
     /// The entry was not applied, because its effect depends on releases that are not known yet. It must be passed
@@ -23,42 +23,42 @@ public sealed interface ApplyResult {
     /// The first entry of a leader's term.
     record NewTerm(long term) implements ApplyResult {}
 
-    /// A request of the v3 API.
+    /// A v3 request.
     ///
-    /// @param id        under which its proposer waits
-    /// @param overQuota it took more than the quota leaves: the shell proposes the alarm
+    /// @param id the request ID on which the proposer waits
+    /// @param overQuota whether the request exceeded the quota; the caller then proposes the NOSPACE alarm
     record Request(long id, Outcome<? extends Message> outcome, boolean overQuota) implements ApplyResult {}
 
-    /// A request about users and roles.
+    /// A request that concerns users and roles.
     ///
-    /// @param id      under which its proposer waits
-    /// @param request as it was applied; may hold a password
+    /// @param id the request ID on which the proposer waits
+    /// @param request the applied request; may contain a password
     record Account(long id, Outcome<? extends Message> outcome, InternalRaftRequest request) implements ApplyResult {}
 
-    /// A compaction was accepted.
+    /// An accepted compaction.
     ///
-    /// @param physicalHalf to be driven by the shell
-    /// @param physical     the client's answer waits for its end
+    /// @param physicalHalf the physical compaction, which the caller must run
+    /// @param physical whether the response must wait until the physical compaction has finished
     record Compacting(long id, Outcome<? extends Message> outcome, Compaction physicalHalf, boolean physical)
             implements ApplyResult {}
 
-    /// A lease and its keys are gone.
+    /// A lease was revoked and its keys were deleted.
     record Revoked(long id, Outcome<? extends Message> outcome, long lease) implements ApplyResult {}
 
     /// The result of a v2 request. Such requests also carry member attributes and the cluster version.
     record V2Applied(long id, V2Outcome outcome) implements ApplyResult {}
 
-    /// A v3 request that sets member attributes, the cluster version or the downgrade.
+    /// A v3 request that sets member attributes, the cluster version or the downgrade info.
     record ClusterRequest(long id, Outcome<? extends Message> outcome) implements ApplyResult {}
 
-    /// A change of the membership.
+    /// A membership change.
     ///
-    /// @param change  for the raft machine: as committed, or about node 0 when it was refused
-    /// @param refusal why, null when it was not
+    /// @param change the change to pass to raft: as committed, or with node ID 0 if it was rejected
+    /// @param refusal the reason for the rejection, or null if the change was applied
     record Configuration(ConfChange change, @Nullable MembershipRefusal refusal) implements ApplyResult {}
 
-    /// Changes of the membership in the form of etcd 3.4 and later.
+    /// Membership changes in the `ConfChangeV2` format of etcd 3.4 and later.
     ///
-    /// @param change for the raft machine: as committed, or [ConfChangeV2#NOTHING] when it was refused
+    /// @param change the change to pass to raft: as committed, or [ConfChangeV2#NOTHING] if it was rejected
     record Reconfiguration(ConfChangeV2 change) implements ApplyResult {}
 }

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies log entries that concern users and roles. Confined to the applier.
 final class AuthApplier {
-    /// In the place of a hash: no password fits it, on no member. Not even the empty one, which members of etcd 3.4
-    /// propose for a user that is to have none.
+    /// A placeholder hash that matches no password on any member. That includes the empty password, which etcd 3.4
+    /// members propose for a user without a password.
     private static final ByteString NO_PASSWORD = ByteString.EMPTY;
 
     private final AuthStore authStore;
@@ -59,9 +59,9 @@ final class AuthApplier {
         this.passwordHasher = passwordHasher;
     }
 
-    /// What comes of a request; null when it is about something else.
+    /// Applies a request. Returns null if it is not an auth request.
     ///
-    /// @param index of its entry, which becomes part of a token
+    /// @param index the index of the entry, which becomes part of a simple token
     @Nullable
     Outcome<? extends Message> apply(InternalRaftRequest request, long index) {
         if (request.hasAuthenticate()) {
@@ -78,8 +78,8 @@ final class AuthApplier {
         return outcome != null ? outcome : roles(request);
     }
 
-    /// Whether releases that can be members disagree on a request in a way that changes the auth revision. This needs
-    /// no state, so it also works for an entry that the backend already contains.
+    /// Returns whether the releases that members may run apply a request differently in a way that changes the auth
+    /// revision. This needs no state, so it also works for an entry that the backend already contains.
     boolean dependsOnRelease(InternalRaftRequest request) {
         if (request.hasAuthRoleGrantPermission()) {
             return AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())
@@ -171,7 +171,7 @@ final class AuthApplier {
         return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(response);
     }
 
-    /// With tokens that are kept, all members give the same: what the proposer drew, and the entry's index.
+    /// All members derive the same simple token, from the proposer's random prefix and the entry's index.
     private Outcome<AuthenticateResponse> authenticate(InternalAuthenticateRequest request, long index) {
         var drawn = request.getSimpleToken();
         var token = drawn.isEmpty() ? "" : drawn + "." + Long.toUnsignedString(index);
@@ -207,7 +207,8 @@ final class AuthApplier {
         return outcome(refusal, AuthUserChangePasswordResponse.getDefaultInstance());
     }
 
-    /// etcd 3.5 and later report every failure to obtain a hash with the same error.
+    /// Returns the error for an unusable password, or null. etcd 3.5 and later report every failure to obtain a
+    /// hash with the same error.
     private @Nullable Refusal refusesPassword(String password, String hashed) {
         if (!hashed.isEmpty()) {
             return decoded(hashed) == null && rules.has(Feature.HASHED_PASSWORDS) ? Refusal.NO_PASSWORD_USER : null;
@@ -218,7 +219,7 @@ final class AuthApplier {
         return null;
     }
 
-    /// Members up to etcd 3.4 propose passwords in plain text, and each member hashes for itself.
+    /// Returns the hash to store. Members up to etcd 3.4 propose plaintext passwords, which each member hashes locally.
     private ByteString hash(String password, String hashed) {
         if (!hashed.isEmpty()) {
             return Objects.requireNonNullElse(decoded(hashed), NO_PASSWORD);
@@ -226,7 +227,7 @@ final class AuthApplier {
         return password.isEmpty() && rules.has(Feature.HASHED_PASSWORDS) ? NO_PASSWORD : passwordHasher.hash(password);
     }
 
-    /// Null unless Go's decoder, which requires padding, accepts the text.
+    /// Decodes Base64 like Go's decoder, which requires padding. Returns null if the text is invalid.
     private static @Nullable ByteString decoded(String base64) {
         try {
             return ByteString.copyFrom(GoBase64.decode(base64));

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.function.BiConsumer;
 
-/// The rows of users and roles, out of a database.
+/// Reads the auth buckets from a backend or a snapshot.
 final class AuthRows {
     private AuthRows() {}
 

@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the backend's records of the cluster in the form that etcd of the cluster's version expects, so that the file
-/// can be handed to it after any commit. Confined to the applier.
+/// Keeps the cluster records in the backend in the format that etcd of the cluster version expects, so that etcd can
+/// open the backend after any commit. Confined to the applier.
 final class ClusterRowWriter {
     private final Backend backend;
 
-    /// What the backend was last brought in line with; null if nothing yet.
+    /// The membership last written to the backend, or null.
     private @Nullable Membership written;
 
     private long writtenTerm;
@@ -37,8 +37,8 @@ final class ClusterRowWriter {
         backend.write(bucket(row), row.key(), row.value());
     }
 
-    /// Brings the member buckets and the meta keys in line with the state after an entry. This costs two
-    /// comparisons unless the membership or the term has changed.
+    /// Updates the member buckets and the meta keys to match the state after an entry. This costs two comparisons
+    /// unless the membership or the term has changed.
     @SuppressWarnings("ReferenceEquality") // every change creates a new Membership
     void sync(Membership now, long term) throws IOException {
         if (now == written && term == writtenTerm) {

@@ -7,8 +7,9 @@ import dev.cetera.version.Version;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Decides the rules for one entry at a time. etcd members apply an entry by their own release, whatever the cluster
-/// version is, so a feature on which the possible releases disagree needs the [ReleaseSource].
+/// Determines the apply rules for one entry at a time. An etcd member applies entries by the rules of its own release,
+/// regardless of the cluster version, so the [ReleaseSource] is consulted for a feature on which the possible releases
+/// disagree.
 ///
 /// Confined to the applier.
 final class EntryRules implements ApplyRules {
@@ -28,7 +29,7 @@ final class EntryRules implements ApplyRules {
     private ReleaseSource source = ReleaseSource.CLUSTER_VERSION;
     private long requestId;
 
-    /// The release for the current entry, once a feature has needed it.
+    /// The release for the current entry; null until a feature check needs it.
     private @Nullable Version release;
 
     private boolean deviated;
@@ -64,7 +65,7 @@ final class EntryRules implements ApplyRules {
         return feature.in(release);
     }
 
-    /// Whether the cluster version alone would have given the current entry another effect.
+    /// Returns whether the current entry would have had a different effect under the cluster version alone.
     boolean deviated() {
         return deviated;
     }

@@ -2,7 +2,7 @@ package dev.cetera.apply;
 
 import java.io.IOException;
 
-/// The cluster has a version that this program must not serve. The message is etcd's.
+/// Thrown if this binary must not serve the cluster's version. The message is etcd's.
 public final class IncompatibleVersionException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Tracks whether etcd of the current cluster version could replay the log since the last snapshot.
 ///
-/// etcd crashes at entries of other releases, even at those that its backend already contains. Such entries precede
-/// every change of the cluster version, and requests that were in flight during the change follow it. A snapshot must
-/// cover them all.
+/// etcd crashes on entries of other releases, even those that its backend already contains. Such entries precede every
+/// change of the cluster version, and requests that were in flight during the change follow it. A snapshot must cover
+/// them all.
 ///
 /// Confined to the applier.
 final class LogCompatibility {
@@ -29,7 +29,7 @@ final class LogCompatibility {
         this.version = ofSnapshot;
     }
 
-    /// Must be called for every normal entry after the snapshot, also for those that are skipped.
+    /// Must be called for every normal entry after the snapshot, including skipped ones.
     void record(EntryPayload payload) {
         if (payload instanceof EntryPayload.V2) {
             hasV2Request = true;
@@ -38,7 +38,7 @@ final class LogCompatibility {
             hasCheckpoint |= request.hasLeaseCheckpoint();
             if (Members.concerns(request)) {
                 hasV3MembershipRequest |= !request.hasV2();
-                // etcd would ignore the precondition of one that was refused.
+                // etcd would ignore the precondition and apply a version change that was rejected here.
                 versionChanged |= Members.isConditionalVersionSet(payload);
                 recordVersion(Members.versionSetBy(payload));
             }
@@ -49,8 +49,8 @@ final class LogCompatibility {
         hasLearner = true;
     }
 
-    /// Records an entry whose effect followed the release of etcd members. Those may be gone when another member
-    /// replays the log.
+    /// Records an entry whose effect depended on the release of the etcd members, which may be gone by the time
+    /// another member replays the log.
     void recordReleaseDependent() {
         hasReleaseDependent = true;
     }

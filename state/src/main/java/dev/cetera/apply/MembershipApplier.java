@@ -38,15 +38,17 @@ final class MembershipApplier {
     /// The backend's consistent index when it was loaded.
     private final long contained;
 
-    /// Whether the rows stay as they are up to `contained`. Replayed entries would move them back in time.
+    /// Whether membership rows are left unchanged for entries up to the initial consistent index. Replay would
+    /// revert them to an older state.
     private final boolean keepsRows;
 
-    /// The membership already reflects the entries up to here.
+    /// The index up to which the membership already reflects the log.
     private final long skipUpTo;
 
-    /// @param members loaded from `legacy`
-    /// @param release the newest that this program can present; a cluster that goes beyond it is refused
-    /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; else 0
+    /// @param members the membership loaded from the v2 store
+    /// @param release the newest release that this binary can advertise; a higher cluster version is rejected
+    /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; otherwise
+    ///     0
     MembershipApplier(
             Members members, V2Store legacy, Backend backend, EntryRules rules, Version release, long skipUpTo)
             throws IOException {
@@ -75,7 +77,7 @@ final class MembershipApplier {
         }
     }
 
-    /// A change of the membership.
+    /// Applies a `ConfChange` entry.
     ApplyResult change(Entry entry) throws IOException {
         ConfChange change;
         try {
@@ -94,7 +96,7 @@ final class MembershipApplier {
         return new ApplyResult.Configuration(change, null);
     }
 
-    /// Changes in the form of etcd 3.4 and later: all of them or, when one is refused, none.
+    /// Applies a `ConfChangeV2` entry (etcd 3.4 and later) atomically: if one change is rejected, none is applied.
     ApplyResult changeSeveral(Entry entry) throws IOException {
         try {
             var change = RaftCodec.decodeConfChangeV2(entry.data());
@@ -109,7 +111,7 @@ final class MembershipApplier {
         }
     }
 
-    /// A request of the v2 API. Up to cluster version 3.5 these also carry member attributes and the version.
+    /// Applies a v2 request. Up to cluster version 3.5, these also carry member attributes and the cluster version.
     ApplyResult legacy(Entry entry, Request request, long nowUnixNanos) throws IOException {
         if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
             return new ApplyResult.V2Applied(request.getID(), applyToStore(request, nowUnixNanos));
@@ -117,16 +119,17 @@ final class MembershipApplier {
         return new ApplyResult.V2Applied(request.getID(), new V2Outcome.Silent());
     }
 
-    /// A write that was in flight during an upgrade to 3.6 must not be acknowledged: a restart would drop it.
+    /// Applies a request to the v2 store. A write that was in flight during an upgrade to 3.6 is rejected, because
+    /// a restart would drop it.
     private V2Outcome applyToStore(Request request, long nowUnixNanos) {
         return Feature.BACKEND_MEMBERSHIP.in(members.now().version())
                 ? new V2Outcome.Refused(new V2Error(V2Error.Code.RAFT_INTERNAL, Refusal.NOT_CAPABLE.text(), 0))
                 : legacy.apply(request, nowUnixNanos);
     }
 
-    /// A v3 request that [concerns][Members#concerns] the membership.
+    /// Applies a v3 request that [concerns][Members#concerns] the membership.
     ApplyResult request(Entry entry, EntryPayload.V3 payload) throws IOException {
-        // The downgrade is always loaded from the backend.
+        // The downgrade info is always loaded from the backend.
         long known = payload.request().hasDowngradeInfoSet() ? contained : skipUpTo;
         if (entry.index() > known) {
             var _ = apply(entry, () -> members.apply(payload.request()));
@@ -157,7 +160,8 @@ final class MembershipApplier {
     }
 
     private void store(Entry entry, MembershipChange change) {
-        // A replayed version must never reach the file: it decides which entries the next start skips.
+        // A replayed cluster version must never be written to the backend: it determines which entries the next start
+        // skips.
         if (entry.index() > contained || !(keepsRows || change instanceof MembershipChange.VersionSet)) {
             change.writes().forEach(rows::write);
         }

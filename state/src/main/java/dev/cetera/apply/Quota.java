@@ -10,28 +10,28 @@ import dev.cetera.version.Version;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/// How much room requests take, and whether there is some. The costs are etcd's estimates. Immutable.
+/// The backend quota. Request costs are etcd's estimates. Immutable.
 ///
-/// @param limitBytes  of the backend file; [Long#MAX_VALUE] for none
-/// @param backendSize bytes now
+/// @param limitBytes the maximum backend size, or [Long#MAX_VALUE] for no limit
+/// @param backendSize supplies the current backend size in bytes
 public record Quota(long limitBytes, LongSupplier backendSize) {
     private static final long PUT_OVERHEAD = 256;
     private static final long LEASE_COST = 64;
 
-    /// Whether there is space for an entry, as a release counts it.
+    /// Returns whether a request fits the quota, with its cost computed as in the given release.
     public boolean allows(InternalRaftRequest request, Version release) {
         long cost = Feature.COUNTS_NESTED_PUTS.in(release) ? fullCost(request) : cost(request);
         return cost == 0 || backendSize.getAsLong() + cost < limitBytes;
     }
 
-    /// As [#allows], but puts of nested transactions always count. For whoever decides for itself alone, before a
-    /// request is in the log: etcd 3.4 counts the top level, and members must agree on what is in the log.
+    /// Like [#allows], but always counts puts in nested transactions. Use it only at admission, which is a local
+    /// decision: at apply time all members must agree, and etcd 3.4 counts only top-level puts.
     public boolean admits(InternalRaftRequest request) {
         long cost = fullCost(request);
         return cost == 0 || backendSize.getAsLong() + cost < limitBytes;
     }
 
-    /// Whether all puts of a request are nested, where the alarm does not see them below 3.5.
+    /// Returns whether a request has puts only in nested transactions, which the NOSPACE alarm ignores before 3.5.
     public static boolean hidesPuts(InternalRaftRequest request) {
         return cost(request) == 0 && fullCost(request) > 0;
     }
@@ -56,7 +56,7 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
         return sum;
     }
 
-    /// Whether the alarm NOSPACE rejects an entry.
+    /// Returns whether the NOSPACE alarm rejects an entry.
     static boolean needsSpace(InternalRaftRequest request, ApplyRules rules) {
         return cost(request) > 0 || (fullCost(request) > 0 && rules.has(Feature.COUNTS_NESTED_PUTS));
     }
@@ -71,7 +71,7 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
         return request.hasLeaseGrant() ? LEASE_COST : 0;
     }
 
-    /// The dearer branch; only its top-level puts count.
+    /// Returns the cost of the more expensive branch, counting only top-level puts.
     static long cost(TxnRequest txn) {
         return Math.max(puts(txn.getSuccessList()), puts(txn.getFailureList()));
     }

@@ -21,14 +21,15 @@ final class RangeCollector implements Predicate<KeyValue> {
     private final long limit;
     private final ResponseMemoryBudget.Reservation reservation;
     private final @Nullable Predicate<KeyValue> filter;
-    /// Everything has to be met before it is known what comes first.
+    /// Whether the whole range must be scanned to find the first results in sort order.
     private final boolean ranks;
     private final Comparator<KeyValue> order;
-    /// The last one of those that come first is at the head, when everything has to be met.
+    /// The results so far. If the whole range is scanned, this is a heap with the last result in sort order at its
+    /// head.
     private final Queue<KeyValue> kept;
     private boolean more;
 
-    /// @param reservation for the key-values of the answer
+    /// @param reservation the memory reservation for the key-values of the response
     RangeCollector(RangeRequest request, ResponseMemoryBudget.Reservation reservation) {
         this.request = request;
         this.limit = request.getLimit() <= 0 ? Long.MAX_VALUE : request.getLimit();
@@ -40,12 +41,13 @@ final class RangeCollector implements Predicate<KeyValue> {
         this.kept = ranks ? new PriorityQueue<>(order.reversed()) : new ArrayDeque<>();
     }
 
-    /// How many key-values it has to be shown, 0 for all. One more than asked for tells whether there is more.
+    /// Returns how many key-values to fetch, or 0 for all. Fetching one beyond the limit reveals whether there are
+    /// more.
     long fetches() {
         return ranks || filter != null || limit == Long.MAX_VALUE ? 0 : limit + 1;
     }
 
-    /// Takes the next one, in key order. False when no other one can matter.
+    /// Accepts the next key-value in key order. Returns false if the scan can stop.
     @Override
     public boolean test(KeyValue met) {
         if (filter != null && !filter.test(met)) {
@@ -58,7 +60,7 @@ final class RangeCollector implements Predicate<KeyValue> {
         return reservation.admits(kv) && kept.add(kv) && (ranks || kept.size() <= limit);
     }
 
-    /// Drops the last one of those that are kept, if this one comes before it.
+    /// Evicts the last result in sort order if `kv` sorts before it. Returns whether it did.
     private boolean makesWay(KeyValue kv) {
         more = true;
         boolean before = order.compare(kv, kept.element()) < 0;
@@ -68,7 +70,7 @@ final class RangeCollector implements Predicate<KeyValue> {
         return before;
     }
 
-    /// The answer, once all have been met.
+    /// Returns the result once the scan has finished.
     RangeExecutor.Ranged ranged(RangeSummary rangeSummary) {
         var kvs = new ArrayList<>(kept);
         if (!RangeExecutor.isInKeyOrder(request)) {
@@ -82,7 +84,7 @@ final class RangeCollector implements Predicate<KeyValue> {
         return new RangeExecutor.Ranged(first, more || cut, rangeSummary.count(), rangeSummary.revision());
     }
 
-    /// Equals stay in key order.
+    /// Returns the requested sort order, with ties in key order.
     private static Comparator<KeyValue> order(RangeRequest request) {
         Comparator<KeyValue> order = switch (request.getSortTarget()) {
             case VERSION -> Comparator.comparingLong(KeyValue::version);

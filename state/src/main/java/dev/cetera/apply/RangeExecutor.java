@@ -16,26 +16,26 @@ import java.util.function.Predicate;
 
 /// Executes a range request against the store: fetch, filter, sort and truncate to the limit, in that order.
 public final class RangeExecutor {
-    /// Where key-values come from: one moment of the store, or a transaction that sees its own changes.
+    /// A source of key-values: a point-in-time view of the store, or a transaction that sees its own writes.
     @FunctionalInterface
     public interface Source {
-        /// As [dev.cetera.mvcc.View#range].
+        /// See [dev.cetera.mvcc.View#range].
         Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException;
     }
 
-    /// The answer in stored form.
+    /// The result of a range request, in the stored encoding.
     ///
-    /// @param kvs      without values when the request wants keys only
-    /// @param more     whether the limit cut something off
-    /// @param count    keys in the range, before filters and limit
-    /// @param revision of the store when it was read
+    /// @param kvs the key-values, without values for a keys-only request
+    /// @param more whether the limit truncated the result
+    /// @param count the number of keys in the range, before filters and limit
+    /// @param revision the store revision at the time of the read
     public record Ranged(List<KeyValue> kvs, boolean more, long count, long revision) {}
 
     private RangeExecutor() {}
 
-    /// Answers as a whole, or refuses because there is no room for that.
+    /// Returns the complete result, or an error if it exceeds the memory budget.
     ///
-    /// @param reservation for the key-values of the answer
+    /// @param reservation the memory reservation for the key-values of the response
     public static Outcome<Ranged> range(
             Source source, RangeRequest request, ResponseMemoryBudget.Reservation reservation) throws IOException {
         var rangeCollector = new RangeCollector(request, reservation);
@@ -54,10 +54,10 @@ public final class RangeExecutor {
         };
     }
 
-    /// Answers of any length, to be read piece by piece. The caller closes it.
+    /// Opens a cursor that reads a result of any size incrementally. The caller must close it.
     ///
-    /// @param request one that [#isInKeyOrder], and wants more than a count
-    /// @param keep    as of [Store#list]
+    /// @param request must satisfy [#isInKeyOrder] and not be count-only
+    /// @param keep see [Store#list]
     public static Outcome<RangeCursor> list(Store store, RangeRequest request, long keep) throws IOException {
         var query = new RangeQuery(
                 request.getKey().toByteArray(),
@@ -77,15 +77,15 @@ public final class RangeExecutor {
         return kv -> !keep.test(kv) ? null : bare ? kv.withoutValue() : kv;
     }
 
-    /// How many key-values have to be read at most, 0 for all in the range: a limit means little to a request that
-    /// sorts or filters.
+    /// Returns the maximum number of key-values to read, or 0 for the whole range. The limit does not bound the
+    /// scan of a request that sorts or filters.
     public static long mostRead(RangeRequest request) {
         boolean all = RangeCollector.filter(request) != null
                 || (request.getSortOrder() != SortOrder.NONE && !isInKeyOrder(request));
         return all ? 0 : Math.max(0, request.getLimit());
     }
 
-    /// Whether the store answers in the request's order by itself.
+    /// Returns whether the request asks for ascending key order, which needs no sorting.
     public static boolean isInKeyOrder(RangeRequest request) {
         return request.getSortTarget() == SortTarget.KEY && request.getSortOrder() != SortOrder.DESCEND;
     }

@@ -23,8 +23,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The state in a database that another member has sent: looked at before anything comes to depend on it, and
-/// read into memory when it takes the place of this member's own.
+/// The state in a database received from another member. It is validated before the snapshot is accepted, and loaded
+/// into memory when it replaces the local state.
 public final class ReceivedState {
     private final LoadedIndex loadedIndex;
     private final List<LeaseRow> leases;
@@ -67,8 +67,8 @@ public final class ReceivedState {
         return accounts;
     }
 
-    /// The v2 store that goes with an installed snapshot. From cluster version 3.6 on it is built from the member
-    /// buckets, as etcd ignores the one in the message.
+    /// Returns the v2 store for an installed snapshot. From cluster version 3.6 on, it is built from the member
+    /// buckets, because etcd ignores the one in the snapshot message.
     static byte[] v2Store(Backend installed, Snapshot snapshot) throws IOException {
         try (var file = installed.snapshot()) {
             return v2Store(file, snapshot);
@@ -83,12 +83,12 @@ public final class ReceivedState {
                 : snapshot.data();
     }
 
-    /// Reads all of a database and of what came with it. Whoever accepts them can't go back to what it was
-    /// before, so all that would stop it later must be found here. May take seconds.
+    /// Validates a received database and its raft snapshot in full. A member cannot roll back once it has accepted
+    /// them, so everything that would fail later must be detected here. May take seconds.
     ///
-    /// @param path     of a file that nobody has open for writing
-    /// @param snapshot came with it
-    /// @throws IOException when this member could not go on from there, with what is wrong
+    /// @param path the database file, which must not be open for writing
+    /// @param snapshot the raft snapshot received with the database
+    /// @throws IOException if this member could not continue from that state; the message gives the reason
     public static void check(Disk disk, Path path, Snapshot snapshot) throws IOException {
         try (var file = dev.cetera.schema.Snapshot.of(disk, path)) {
             var findings = file.check();
@@ -115,7 +115,7 @@ public final class ReceivedState {
 
     private static void checkBuckets(dev.cetera.schema.Snapshot file, Path path) throws IOException {
         for (var bucket : Bucket.values()) {
-            // One that is missing is made, but for those without which this is nobody's database.
+            // Missing buckets are created later, but a database without `meta` or `key` is invalid.
             if (!file.has(bucket) && (bucket == Bucket.META || bucket == Bucket.KEY)) {
                 throw new CorruptionException(path, -1, "the database has no bucket " + bucket);
             }
@@ -138,7 +138,7 @@ public final class ReceivedState {
         }
     }
 
-    /// What to say of a database with such a record.
+    /// Returns the exception for a database with an undecodable record.
     static CorruptionException unreadable(Path path, InvalidProtocolBufferException damaged) {
         return new CorruptionException(path, -1, "cannot decode a lease, alarm, user or role: " + damaged.getMessage());
     }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// Supplies the release by whose rules an entry is applied, for the few entries on which etcd's releases disagree.
 @FunctionalInterface
 public interface ReleaseSource {
-    /// For a cluster without etcd members, and for files that are read offline.
+    /// Always uses the cluster version. For clusters without etcd members, and for files that are read offline.
     ReleaseSource CLUSTER_VERSION = (_, fallback) -> fallback;
 
     /// Returns the release, or null if it is not known yet.

@@ -8,16 +8,16 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Their total never exceeds the budget, regardless of how many clients there are or how slowly they read; a response
 /// that does not fit is not built. Thread-safe.
 public final class ResponseMemoryBudget {
-    /// An answer of up to so many bytes needs none of it, as a rule; see [StateLimits#freeAnswerBytes].
+    /// The default size up to which a response needs no reservation; see [StateLimits#freeAnswerBytes].
     public static final long FREE_BYTES = 256 * 1024;
 
-    /// Taken at a time, since all who make answers meet here.
+    /// The minimum reservation increment, which limits contention on the shared counter.
     private static final long STEP_BYTES = 64 * 1024;
 
-    /// Of one answer: a message can't be longer than an int tells, and has more in it than key-values.
+    /// The maximum size of one response: a protobuf message is limited to 2 GiB and contains more than the key-values.
     private static final long MOST_BYTES = Integer.MAX_VALUE - (64L << 20);
 
-    /// What the heap needs for a key-value beside its bytes.
+    /// The heap overhead of a key-value, excluding its bytes.
     private static final long OBJECT_BYTES = 32;
 
     private final long bytes;
@@ -33,19 +33,20 @@ public final class ResponseMemoryBudget {
         this.freeBytes = freeBytes;
     }
 
-    /// A share of what the JVM may use.
+    /// Returns a budget of the given fraction of the maximum heap.
     public static ResponseMemoryBudget ofHeap(double share) {
         return ofHeap(share, FREE_BYTES);
     }
 
-    /// As above.
+    /// Like [#ofHeap(double)], with a custom free size.
     ///
-    /// @param freeBytes of an answer that needs none of it
+    /// @param freeBytes the size up to which a response needs no reservation
     static ResponseMemoryBudget ofHeap(double share, long freeBytes) {
         return new ResponseMemoryBudget((long) (Runtime.getRuntime().maxMemory() * share), freeBytes);
     }
 
-    /// Takes so many bytes until they are given back. False when they are not there; nothing can always be had.
+    /// Reserves bytes until they are released with [#giveBack]. Returns false if they are not available. Reserving
+    /// 0 always succeeds.
     public boolean tryTake(long some) {
         if (some == 0 || taken.addAndGet(some) <= bytes) {
             return true;
@@ -58,19 +59,19 @@ public final class ResponseMemoryBudget {
         taken.addAndGet(-some);
     }
 
-    /// An answer of up to so many bytes needs none of it.
+    /// Returns the size up to which a response needs no reservation.
     public long freeBytes() {
         return freeBytes;
     }
 
-    /// Bytes that were taken and not given back.
+    /// Returns the number of bytes currently reserved.
     public long taken() {
         return taken.get();
     }
 
-    /// For one answer.
+    /// Creates an empty reservation for one response.
     ///
-    /// @param copies how often its bytes are there when it is sent
+    /// @param copies how many copies of the response's bytes exist while it is sent
     public Reservation share(int copies) {
         return new Reservation(copies);
     }
@@ -91,12 +92,13 @@ public final class ResponseMemoryBudget {
             return OBJECT_BYTES + HeapSize.ofArray(kv.encoded().length);
         }
 
-        /// Takes what one more key-value needs. False when that is not there, and from then on.
+        /// Reserves memory for one more key-value. Returns false if that fails, and for all later calls.
         boolean admits(KeyValue kv) {
             long more = bytes(kv);
             if (!exceeded && used + more > allowed) {
                 long step = Math.max(STEP_BYTES, used + more - allowed);
-                // A long response counts in full, or many that barely exceed the free size would escape the budget.
+                // A large response counts in full; otherwise many that barely exceed the free size would bypass the
+                // budget.
                 exceeded = used + more > MOST_BYTES || !tryTake((isLong() ? step : freeBytes + step) * copies);
                 allowed += exceeded ? 0 : step;
             }
@@ -104,29 +106,29 @@ public final class ResponseMemoryBudget {
             return !exceeded;
         }
 
-        /// A key-value is not needed after all.
+        /// Stops counting a key-value that was dropped from the response.
         void drops(KeyValue kv) {
             used -= bytes(kv);
         }
 
-        /// For another attempt at the same answer.
+        /// Resets the usage for another attempt at the same response, keeping the reserved memory.
         Reservation again() {
             used = 0;
             exceeded = false;
             return this;
         }
 
-        /// Whether the answer can't be made.
+        /// Returns whether the response did not fit.
         boolean isExceeded() {
             return exceeded;
         }
 
-        /// Whether it is so long that it takes of what all share.
+        /// Returns whether the response is large enough to use the shared budget.
         public boolean isLong() {
             return allowed > freeBytes;
         }
 
-        /// The answer is gone.
+        /// Releases the reserved memory.
         @Override
         public void close() {
             giveBack(isLong() ? allowed * copies : 0);

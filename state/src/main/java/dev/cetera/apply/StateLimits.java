@@ -3,10 +3,10 @@ package dev.cetera.apply;
 import dev.cetera.lease.LeaseLimits;
 import dev.cetera.mvcc.StoreLimits;
 
-/// Those of all parts of a [StateMachine]. Members of a cluster may have different ones. Immutable.
+/// The limits of all components of a [StateMachine]. They may differ between members. Immutable.
 ///
-/// @param freeAnswerBytes up to which an answer takes nothing of the [ResponseMemoryBudget] that all share
-/// @param memoryBytes the [StateMemory] usage above which a member proposes no further growth
+/// @param freeAnswerBytes the size up to which a response does not count against the [ResponseMemoryBudget]
+/// @param memoryBytes the [StateMemory] usage above which a member stops proposing requests that grow the state
 public record StateLimits(StoreLimits store, LeaseLimits leases, long freeAnswerBytes, long memoryBytes) {
     /// A quarter of the heap, because the state exists twice while a snapshot from the leader is installed.
     private static final long MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 4;

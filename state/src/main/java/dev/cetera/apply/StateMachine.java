@@ -59,19 +59,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// All replicated state of a member, and the one way to change it.
+/// All replicated state of a member, and the only entry point for changing it.
 ///
-/// Confined to the applier, except what its parts say of themselves: [Store] and [Lessor] are read from any
-/// thread, [Alarms], [AuthStore] and [Members] show a moment.
+/// Confined to the applier, except where a component documents otherwise: [Store] and [Lessor] can be read from any
+/// thread, and [Alarms], [AuthStore] and [Members] publish immutable snapshots.
 public final class StateMachine {
-    /// The state as the files held it, and what is still to be done.
+    /// The state restored from disk, and any work left to resume.
     ///
-    /// @param unfinished a compaction that was accepted but not done when the member stopped
+    /// @param unfinished a compaction that was accepted but had not finished when the member stopped, or null
     public record Opened(StateMachine machine, @Nullable Compaction unfinished) {}
 
     private static final double ANSWERS_HEAP_SHARE = 0.375;
 
-    /// Of a range that is one key.
+    /// The range end of a single-key range.
     private static final byte[] NO_END = {};
 
     private static final byte[] NO_VALUE = {};
@@ -95,7 +95,7 @@ public final class StateMachine {
     private MembershipApplier membershipApplier;
     private LogCompatibility logCompatibility;
 
-    /// Entries up to here have changed the backend before; replaying them rebuilds only what lives in memory.
+    /// The backend's consistent index when it was loaded. Replaying entries up to it rebuilds only in-memory state.
     private long contained;
 
     private long growths;
@@ -136,7 +136,7 @@ public final class StateMachine {
         this.contained = backend.consistentIndex();
     }
 
-    /// As below, with the usual limits.
+    /// Restores the state machine with the default limits.
     public static Opened open(
             Backend backend,
             V2Store legacy,
@@ -159,12 +159,12 @@ public final class StateMachine {
                 watchers);
     }
 
-    /// The state that the backend and the legacy tree hold.
+    /// Restores the state machine from the backend and the v2 store.
     ///
-    /// @param members  loaded from `legacy`
-    /// @param release     of this program: a cluster that has gone beyond it is refused
-    /// @param credentialProviders for passwords and tokens
-    /// @param watchers    told of every change, on the applier; must not block
+    /// @param members the membership loaded from `legacy`
+    /// @param release the release of this binary; a higher cluster version is rejected
+    /// @param credentialProviders the password hasher and the token listener
+    /// @param watchers notified of every change on the applier thread; must not block
     public static Opened open(
             Backend backend,
             V2Store legacy,
@@ -216,7 +216,7 @@ public final class StateMachine {
         return store;
     }
 
-    /// For answers that are made as a whole.
+    /// Returns the memory budget for responses that are built in full.
     public ResponseMemoryBudget room() {
         return budget;
     }
@@ -249,32 +249,32 @@ public final class StateMachine {
         return legacy;
     }
 
-    /// The legacy tree as a snapshot carries it: members, cluster version and the keys of the v2 API.
+    /// Encodes the v2 store as a snapshot carries it: members, cluster version and the keys of the v2 API.
     public byte[] saveLegacy() {
         return legacy.save();
     }
 
-    /// Whether keys of the v2 API have come to their end: they go when a leader says so, by [V2Store#sync].
+    /// Returns whether any v2 key has expired. Expired keys are deleted only when the leader proposes a [V2Store#sync].
     public boolean haveLegacyKeysEnded(long nowUnixNanos) {
         return legacy.hasEnded(nowUnixNanos);
     }
 
-    /// Answers a range from the newest moment, as a whole.
+    /// Executes a range request against the latest state and returns the complete result.
     ///
-    /// @param reservation for the key-values of the answer
+    /// @param reservation the memory reservation for the key-values of the response
     public Outcome<RangeExecutor.Ranged> read(RangeRequest request, ResponseMemoryBudget.Reservation reservation)
             throws IOException {
         return store.read(view -> RangeExecutor.range(view::range, request, reservation.again()));
     }
 
-    /// Reads a transaction of ranges alone, from the newest moment.
+    /// Executes a transaction that contains only ranges against the latest state.
     public Outcome<TxnResponse> read(TxnRequest request) throws IOException {
         return store.read(view -> txnApplier.read(view, request));
     }
 
-    /// Serves HashKV as etcd of the cluster's version does.
+    /// Serves HashKV as etcd of the cluster version does.
     ///
-    /// @param revision 0 or less for the current one
+    /// @param revision 0 or less for the current revision
     public Outcome<KvHash> hashKv(long revision) throws IOException {
         var ofCompaction = store.compactionHashes().at(revision);
         return ofCompaction != null
@@ -284,8 +284,8 @@ public final class StateMachine {
                         Feature.HASH_AT_COMPACTED_REVISION.in(members.now().version()));
     }
 
-    /// Why a transaction that changes keys would be refused for its ranges, were it applied now; null where nothing
-    /// or something else would refuse it.
+    /// Returns the error that the ranges of a write transaction would cause if it were applied now. Returns null if
+    /// it would succeed or fail for another reason.
     public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
         while (true) {
             var now = store.view();
@@ -296,45 +296,47 @@ public final class StateMachine {
         }
     }
 
-    // ---- the applier's ----
+    // Methods confined to the applier
 
-    /// Replaces the membership of the snapshot by that of the backend, which is ahead of it. Must be called before
-    /// the first entry is applied.
+    /// Replaces the snapshot's membership with the backend's, which is newer. Must be called before the first entry
+    /// is applied.
     public void loadMembership(Membership stored) throws IOException {
         legacy.recover(Members.toV2Store(stored));
         members.load();
         membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, contained);
     }
 
-    /// The index up to which the membership reflects the log although those entries may not be applied yet. No
-    /// snapshot may be taken before it.
+    /// Returns the index up to which the membership reflects the log, even if those entries are not applied yet. No
+    /// snapshot may be taken before this index.
     public long membershipIndex() {
         return membershipApplier.skipUpTo();
     }
 
-    /// Whether etcd of the cluster version could not replay the entries since the last snapshot.
+    /// Returns whether a snapshot is needed because etcd of the cluster version could not replay the entries since
+    /// the last one.
     public boolean needsSnapshot() {
         return logCompatibility.needsSnapshot(clusterVersion());
     }
 
-    /// Encodes the v2 store for a snapshot on this member's disk.
+    /// Encodes the v2 store for a local snapshot.
     public byte[] takeSnapshot() {
         logCompatibility = new LogCompatibility(clusterVersion());
         return saveLegacy();
     }
 
-    /// Goes over to the state that another member has sent, which is a later one of the same history. Readers
-    /// see the one or the other; the key index exists twice meanwhile, for as long as it is read. After an
-    /// error the member must stop: a restart goes on from the old files or the new ones.
+    /// Installs a snapshot received from another member, which holds a later state of the same history. Readers see
+    /// either the old or the new state; the old key index stays in memory while it has readers. After an error the
+    /// member must stop; a restart recovers from either the old or the new files.
     ///
-    /// @param database came with the snapshot and contains at least what it covers
-    /// @return a compaction that is to be driven on, null for none
-    /// @throws IncompatibleVersionException when the cluster has gone beyond this release
+    /// @param database the database received with the snapshot; it contains at least the entries that the snapshot
+    ///     covers
+    /// @return a compaction that the caller must resume, or null
+    /// @throws IncompatibleVersionException if the cluster version is too new for this release
     public @Nullable Compaction install(Replacement database, Snapshot snapshot) throws IOException {
         var received = ReceivedState.read(database, store.limits());
         var unfinished = new @Nullable Compaction[1];
         backend.replaceBy(database, () -> {
-            // Rights first: readers look at them again when they have read, so nobody gets new keys under old ones.
+            // Auth state first: readers recheck it after reading, so new keys are never served under old permissions.
             authStore.replaceBy(received.accounts());
             unfinished[0] = store.replaceBy(received.contents());
         });
@@ -362,18 +364,17 @@ public final class StateMachine {
         return growths;
     }
 
-    /// As below, by the rules of the cluster version. It never defers the entry.
+    /// Applies an entry by the rules of the cluster version. Never defers the entry.
     public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos) throws IOException {
         return apply(entry, nowNanos, nowUnixNanos, ReleaseSource.CLUSTER_VERSION);
     }
 
-    /// Applies one committed entry, the next one after the last.
+    /// Applies the next committed entry.
     ///
-    /// @param nowNanos     for the deadline of a new lease, where this member counts down
-    /// @param nowUnixNanos for the time to live in the history of the v2 API's events; never decides anything
-    /// @throws IOException           when the disk fails, or the entry can't be read, or asks for what this
-    ///                               version does not implement: a member that goes on would drift away from
-    ///                               the others
+    /// @param nowNanos used for the deadline of a new lease if this member is the primary lessor
+    /// @param nowUnixNanos used only for the TTLs in the v2 event history; never affects the outcome
+    /// @throws IOException if the disk fails, or the entry is malformed or unsupported by this version. The member
+    ///     must stop, or it would diverge from the others.
     public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos, ReleaseSource releases) throws IOException {
         lastOperation = null;
         rules.beginEntry(releases);
@@ -403,14 +404,16 @@ public final class StateMachine {
         return applied;
     }
 
-    /// Without checkpoints, renewals do not clear them. One that remained would shorten its lease after an upgrade.
+    /// Clears lease checkpoints if the new cluster version does not support them. Renewals would no longer clear
+    /// them, so a stale checkpoint would shorten its lease after an upgrade.
     private void versionChanged() {
         if (VersionPolicy.isDecided(clusterVersion()) && !Feature.LEASE_CHECKPOINTS.in(clusterVersion())) {
             lessor.clearCheckpoints().forEach(row -> backend.put(Bucket.LEASE, row.key(), row.value()));
         }
     }
 
-    /// The [operation][Operations] of the last applied entry; null if it was empty, a replay or about membership or v2.
+    /// Returns the [operation][Operations] of the last applied entry; null for empty, replayed, membership and v2
+    /// entries.
     public @Nullable String lastOperation() {
         return lastOperation;
     }
@@ -433,9 +436,9 @@ public final class StateMachine {
         };
     }
 
-    /// Checks that a program of this release may serve a cluster of that version.
+    /// Checks that a binary of the given release may serve a cluster of the given version.
     ///
-    /// @throws IncompatibleVersionException when it may not
+    /// @throws IncompatibleVersionException if it may not
     public static void requireServable(Version version, Version release) throws IncompatibleVersionException {
         if (VersionPolicy.isTooNew(version, release)) {
             throw new IncompatibleVersionException("cluster cannot be downgraded (current version: " + release.text()
@@ -457,7 +460,7 @@ public final class StateMachine {
         lastOperation = Operations.name(request);
         rules.proposedAs(payload.id());
         if (request.hasLeaseCheckpoint()) {
-            // Neither alarms nor permissions apply to it.
+            // Checkpoints are exempt from alarms and permission checks.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
         }
         var refusal = refusalByAlarm(request);
@@ -481,7 +484,7 @@ public final class StateMachine {
         if (memory.growth(request) > 0) {
             growths++;
         }
-        // etcd applies what it has no room for and answers that there was none: all members must do the same.
+        // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
         boolean overQuota = !quota.allows(request, Releases.applying(clusterVersion()));
         Outcome<? extends Message> outcome = change(request, entry, nowNanos);
         boolean exceeded = overQuota && isCarriedOut(outcome);
@@ -544,7 +547,7 @@ public final class StateMachine {
             return new Outcome.Done<>(EmptyResponse.getDefaultInstance());
         }
         if (request.hasRange()) {
-            // Nobody proposes reads any more; there is nothing to change.
+            // Reads are no longer proposed, and they change nothing.
             return new Outcome.Done<>(dev.cetera.api.etcdserverpb.RangeResponse.getDefaultInstance());
         }
         throw new IOException("entry " + entry.index() + " of the log ("
@@ -631,7 +634,7 @@ public final class StateMachine {
         var response = AlarmResponse.newBuilder();
         var alarm = AlarmMember.newBuilder()
                 .setMemberID(request.getMemberID())
-                .setAlarmValue(request.getAlarmValue()) // also one that only later releases know
+                .setAlarmValue(request.getAlarmValue()) // including types known only to later releases
                 .build();
         switch (request.getAction()) {
             case GET ->
@@ -640,7 +643,7 @@ public final class StateMachine {
                                 || raised.getAlarmValue() == request.getAlarmValue())
                         .forEach(response::addAlarms);
             case ACTIVATE -> {
-                // No alarm of nobody encodes to nothing, and the file takes no empty key.
+                // Type NONE with member ID 0 encodes to an empty key, which the backend rejects.
                 if (alarm.getSerializedSize() == 0
                         || (request.getAlarm() == AlarmType.NONE && rules.has(Feature.NONE_ALARM_IGNORED))) {
                     break;

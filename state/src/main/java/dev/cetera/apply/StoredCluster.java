@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what a backend file records about its cluster, as of its consistent index. Valid while the file is open.
+/// Reads the cluster records of a backend snapshot, as of its consistent index. Valid while the snapshot is open.
 public final class StoredCluster {
     private final Snapshot file;
 
@@ -28,27 +28,27 @@ public final class StoredCluster {
         this.file = file;
     }
 
-    /// The cluster version; null if the file has none.
+    /// Returns the cluster version, or null if none is stored.
     public @Nullable Version version() throws IOException {
         return version(get(Bucket.CLUSTER, MemberRows.VERSION_KEY.getBytes(UTF_8)));
     }
 
-    /// Null if the file has none, as before etcd 3.6.
+    /// Returns the storage version, or null if none is stored, as before etcd 3.6.
     public @Nullable Version storageVersion() throws IOException {
         return version(get(Bucket.META, MetaKey.STORAGE_VERSION.bytes()));
     }
 
-    /// Whether the file has the meta key `term`, which etcd writes from 3.5 on.
+    /// Returns whether the backend has the meta key `term`, which etcd writes since 3.5.
     public boolean hasTerm() throws IOException {
         return get(Bucket.META, MetaKey.TERM.bytes()) != null;
     }
 
-    /// Whether the member buckets, and not the v2 store, are the source of truth.
+    /// Returns whether the member buckets, rather than the v2 store, are the source of truth.
     public boolean isAuthoritative() throws IOException {
         return Feature.BACKEND_MEMBERSHIP.in(version());
     }
 
-    /// Null unless a downgrade is enabled.
+    /// Returns the target version of the downgrade, or null if none is enabled.
     public @Nullable Version downgradeTarget() throws IOException {
         var row = get(Bucket.CLUSTER, MemberRows.DOWNGRADE_KEY.getBytes(UTF_8));
         try {
@@ -58,7 +58,7 @@ public final class StoredCluster {
         }
     }
 
-    /// The contents of the member buckets.
+    /// Returns the membership stored in the member buckets.
     ///
     /// @throws dev.cetera.disk.CorruptionException if a row cannot be decoded
     public Membership membership() throws IOException {
@@ -69,7 +69,7 @@ public final class StoredCluster {
         }
     }
 
-    /// Whether a member's row has client URLs; false if there is no readable row.
+    /// Returns whether a member's row has client URLs; false if the row is missing or unreadable.
     public boolean hasPublished(long memberId) throws IOException {
         var row = get(Bucket.MEMBERS, MemberId.text(memberId).getBytes(UTF_8));
         try {
@@ -100,9 +100,9 @@ public final class StoredCluster {
         return new Membership(members, removed, version(), downgradeTarget());
     }
 
-    /// The raft snapshot that describes exactly this file; null unless the file [is authoritative][#isAuthoritative].
-    /// etcd 3.7 takes its configuration from the message and skips the membership changes that the file contains,
-    /// so the two must be of the same index.
+    /// Returns the raft snapshot that matches this backend exactly, or null unless the backend [is
+    /// authoritative][#isAuthoritative]. etcd 3.7 takes its configuration from the snapshot message and skips the
+    /// membership changes that the backend contains, so both must be at the same index.
     public dev.cetera.raft.@Nullable Snapshot raftSnapshot() throws IOException {
         var term = get(Bucket.META, MetaKey.TERM.bytes());
         if (!isAuthoritative() || term == null || term.length != Long.BYTES) {

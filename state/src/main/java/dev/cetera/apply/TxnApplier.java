@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// member, and again on each restart. Whether a member can build the response depends on its memory, so the state
 /// change never depends on that.
 final class TxnApplier {
-    /// Of an answer: what was read, and the message.
+    /// The copies of a response in memory: the key-values that were read, and the message.
     private static final int COPIES = 2;
 
     private static final byte[] NO_BYTES = {};
@@ -44,23 +44,24 @@ final class TxnApplier {
     private final Lessor lessor;
     private final ResponseMemoryBudget budget;
 
-    /// @param budget for answers; without any, changes are made and the answer is not
+    /// @param budget the memory budget for responses; if it is exhausted, changes are still applied but no response
+    ///     is built
     TxnApplier(Lessor lessor, ResponseMemoryBudget budget) {
         this.lessor = lessor;
         this.budget = budget;
     }
 
-    /// Which branch each transaction takes, decided before anything changes.
+    /// The branch that a transaction and each nested one takes, determined before any change.
     ///
-    /// @param ops    of the branch
-    /// @param nested in the order of the nested transactions among the operations
+    /// @param ops the operations of the branch
+    /// @param nested the paths of the nested transactions, in the order of `ops`
     private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
 
-    /// A transaction of ranges alone, answered from one moment. Any thread may call it.
+    /// Executes a transaction that contains only ranges against one view. May be called from any thread.
     Outcome<TxnResponse> read(View view, TxnRequest request) throws IOException {
         var path = decide(view::range, request);
         if (view.isOvertaken()) {
-            // What was to be compared may have been gone.
+            // The compared revisions may have been compacted concurrently.
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         var refusal = checkRanges(path, view.revision(), view.compactRevision());
@@ -82,8 +83,8 @@ final class TxnApplier {
         return new Outcome.Done<>(response.build());
     }
 
-    /// Why a transaction would be refused for its ranges, were it applied at this moment; null where nothing or
-    /// something else would refuse it. Any thread may call it.
+    /// Returns the error that the ranges of a transaction would cause if it were applied to this view. Returns null
+    /// if it would succeed or fail for another reason. May be called from any thread.
     @Nullable
     Refusal refusesRanges(View view, TxnRequest request) throws IOException {
         var path = decide(view::range, request);
@@ -108,7 +109,7 @@ final class TxnApplier {
         }
     }
 
-    // ---- first pass: comparisons ----
+    // First pass: comparisons
 
     private static Path decide(RangeExecutor.Source source, TxnRequest request) throws IOException {
         boolean succeeded = true;
@@ -128,8 +129,9 @@ final class TxnApplier {
         return new Path(succeeded, ops, nested);
     }
 
-    /// Every key of the range must satisfy it. A key that does not exist has zeros for numbers, but no value
-    /// to compare. For most of its numbers nothing is read from the file: almost every transaction compares some.
+    /// Returns whether every key in the range satisfies the comparison. A missing key has zero for all numeric
+    /// fields, and fails any value comparison. Versions and revisions, which almost every transaction compares, are
+    /// served from the index without reading the backend.
     private static boolean holds(RangeExecutor.Source source, Compare compare) throws IOException {
         var keyValues = RangeQuery.between(
                 compare.getKey().toByteArray(), compare.getRangeEnd().toByteArray());
@@ -172,7 +174,7 @@ final class TxnApplier {
         };
     }
 
-    // ---- second pass: what could be refused ----
+    // Second pass: validation
 
     private @Nullable Refusal check(RangeExecutor.Source source, Path path) throws IOException {
         int nested = 0;
@@ -202,7 +204,7 @@ final class TxnApplier {
                 && rangeSummary.count() > 0;
     }
 
-    /// Against the state before the transaction: its own revision still counts as the future.
+    /// Validates range revisions against the state before the transaction, so its own revision is still a future one.
     private static @Nullable Refusal checkRanges(Path path, long revision, long compactRevision) {
         int nested = 0;
         for (var op : path.ops()) {
@@ -224,7 +226,7 @@ final class TxnApplier {
         return null;
     }
 
-    // ---- third pass: the operations ----
+    // Third pass: execution
 
     private TxnResponse.Builder run(WriteTxn txn, Path path, ResponseMemoryBudget.Reservation reservation)
             throws IOException {
@@ -264,7 +266,7 @@ final class TxnApplier {
     }
 
     Outcome<PutResponse> put(WriteTxn txn, PutRequest put) throws IOException {
-        // Other than in a transaction, etcd asks for the lease first.
+        // Unlike in a transaction, etcd checks the lease first.
         if (put.getLease() != 0 && !lessor.exists(put.getLease())) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
@@ -272,13 +274,13 @@ final class TxnApplier {
         return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(checkedPut(txn, put, _ -> true));
     }
 
-    /// @param admitted whether there is room for what was there before, if the client wants to know it
+    /// @param admitted reserves memory for the previous key-value, if requested, and returns whether it fits
     private PutResponse checkedPut(WriteTxn txn, PutRequest put, Predicate<KeyValue> admitted) throws IOException {
         var key = put.getKey().toByteArray();
         var before = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
         if (before == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
-            // The transaction itself has deleted the key, by a range without an end: etcd lets that into the log, and
-            // ends over it, at each start again.
+            // This transaction deleted the key through an open-ended range. etcd admits such a request, then crashes
+            // applying it, and again on every restart.
             return PutResponse.newBuilder().setHeader(header(txn.revision())).build();
         }
         var value =
@@ -286,7 +288,7 @@ final class TxnApplier {
         long lease = put.getIgnoreLease() ? existing(before).lease() : put.getLease();
         boolean wasLeased = txn.put(key, value, lease);
         if (lease != Lessor.NONE) {
-            // False only for a kept lease that was already missing when the store was restored: the key stays.
+            // False only if `ignore_lease` keeps a lease that was already missing at restore; the key is kept.
             boolean _ = lessor.attach(lease, key);
         } else if (wasLeased) {
             lessor.detach(key);
@@ -339,7 +341,7 @@ final class TxnApplier {
                 .build();
     }
 
-    // ---- messages ----
+    // Messages
 
     static ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder().setRevision(revision).build();
@@ -356,7 +358,7 @@ final class TxnApplier {
         return response.build();
     }
 
-    /// Shares the value's bytes, which never change.
+    /// Converts a key-value to its protobuf message, aliasing its immutable bytes.
     private static dev.cetera.api.mvccpb.KeyValue message(KeyValue kv) {
         try {
             var in = UnsafeByteOperations.unsafeWrap(kv.encoded()).newCodedInput();

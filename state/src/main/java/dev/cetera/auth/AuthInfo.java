@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.RequestHeader;
 public record AuthInfo(String user, long revision) {
     public static final AuthInfo NOBODY = new AuthInfo("", 0);
 
-    /// The name of the user, and of the role, that may do everything.
+    /// The name of the superuser and of the role that has all permissions.
     public static final String ROOT = "root";
 
     public static AuthInfo of(RequestHeader header) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// While authentication is disabled, every check succeeds (returns null).
 public final class AuthSnapshot {
-    /// The objects of one user, role, grant or permission, without their contents.
+    /// The heap overhead of one user, role, grant or permission, excluding its contents.
     private static final long ITEM_BYTES = 128;
 
     private final boolean enabled;
@@ -32,7 +32,7 @@ public final class AuthSnapshot {
     /// Caches [#bytes]; negative until it is computed.
     private volatile long bytes = -1;
 
-    /// What a user may read and write.
+    /// The key ranges that a user may read and write.
     private record Keys(KeyRangeSet readable, KeyRangeSet writable) {}
 
     /// The kind of access that is checked.
@@ -41,8 +41,8 @@ public final class AuthSnapshot {
         WRITE
     }
 
-    /// @param users by name; must not change any more
-    /// @param roles by name; must not change any more
+    /// @param users by name; must not be modified afterward
+    /// @param roles by name; must not be modified afterward
     AuthSnapshot(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
         this.enabled = enabled;
         this.revision = revision;
@@ -50,12 +50,12 @@ public final class AuthSnapshot {
         this.roles = roles;
     }
 
-    /// Whether anybody is asked for anything.
+    /// Returns whether authentication is enabled.
     public boolean enabled() {
         return enabled;
     }
 
-    /// Rises with every change of users, roles and permissions. Starts at 1.
+    /// Returns the auth revision, which starts at 1 and increases with every change to users, roles or permissions.
     public long revision() {
         return revision;
     }
@@ -104,13 +104,13 @@ public final class AuthSnapshot {
         return itemBytes(role.getSerializedSize()) + ITEM_BYTES * role.getKeyPermissionCount();
     }
 
-    /// The bcrypt hash of a user's password; null when there is no such user.
+    /// Returns the bcrypt hash of a user's password, or null if the user does not exist.
     public @Nullable ByteString passwordHash(String user) {
         var found = users.get(user);
         return found == null ? null : found.getPassword();
     }
 
-    /// Whether a user was created with `no_password`, and so can never log in with one.
+    /// Returns whether a user was created with `no_password`, and so cannot authenticate with a password.
     public boolean hasNoPassword(String user) {
         var found = users.get(user);
         return found != null && found.getOptions().getNoPassword();
@@ -126,12 +126,12 @@ public final class AuthSnapshot {
         return roles.get(name);
     }
 
-    /// In the order of their names' bytes.
+    /// Returns the user names in byte order.
     List<String> userNames() {
         return sorted(users.keySet());
     }
 
-    /// In the order of their names' bytes.
+    /// Returns the role names in byte order.
     List<String> roleNames() {
         return sorted(roles.keySet());
     }
@@ -140,15 +140,16 @@ public final class AuthSnapshot {
         return names.stream().sorted(AuthSnapshot::compareNames).toList();
     }
 
-    /// By bytes, as Go compares strings.
+    /// Compares bytewise, as Go compares strings.
     static int compareNames(String a, String b) {
         return Arrays.compareUnsigned(
                 GoString.bytes(a).toByteArray(), GoString.bytes(b).toByteArray());
     }
 
-    // ---- questions: null is yes ----
+    // Permission checks: null means permitted
 
-    /// The end of the range that may be written around a key which may be; null when it has none.
+    /// Returns the end of the user's writable range that contains `key`, or null if it is unbounded. `key` must be
+    /// writable.
     byte @Nullable [] writableUntil(AuthInfo who, byte[] key) {
         var user = users.get(who.user());
         return user == null || isRoot(user)
@@ -158,7 +159,7 @@ public final class AuthSnapshot {
 
     /// Checks access to all keys of a range.
     ///
-    /// @param end as in a request: empty for the one key, one zero byte for no end
+    /// @param end as in a request: empty for a single key, one zero byte for no upper bound
     @Nullable
     Refusal may(AuthInfo who, byte[] key, byte[] end, Kind kind, ApplyRules rules) {
         if (!enabled) {
@@ -207,7 +208,7 @@ public final class AuthSnapshot {
         return ranges.build();
     }
 
-    /// In the order of the user's roles, and of the permissions in each.
+    /// Returns the user's permissions of one kind, ordered by role and then by position within the role.
     private List<Permission> permissions(User user, Kind kind) {
         var type = kind == Kind.READ ? Permission.Type.READ : Permission.Type.WRITE;
         var permissions = new ArrayList<Permission>();
@@ -222,7 +223,7 @@ public final class AuthSnapshot {
         return permissions;
     }
 
-    /// Whether it is a user with the root role. How old its rights are is no matter, as in etcd.
+    /// Checks that the user has the root role. As in etcd, the request's auth revision is not checked.
     public @Nullable Refusal isRoot(AuthInfo who) {
         if (!enabled) {
             return null;
@@ -237,7 +238,7 @@ public final class AuthSnapshot {
         return isRoot(user) ? null : Refusal.PERMISSION_DENIED;
     }
 
-    /// Whether it is any user at all.
+    /// Checks that the request is authenticated as an existing user.
     public @Nullable Refusal isSomebody(AuthInfo who) {
         if (!enabled) {
             return null;

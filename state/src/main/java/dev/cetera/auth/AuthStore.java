@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// one increments the revision (except [#enable]) and is stored in the same bytes that etcd would store, apart from
 /// password salts. A rejected change has no effect.
 public final class AuthStore {
-    /// Where rows are kept.
+    /// The auth buckets.
     public enum Table {
         /// `authEnabled` and `authRevision`.
         SETTINGS,
@@ -37,7 +37,7 @@ public final class AuthStore {
         ROLES
     }
 
-    /// Keeps rows.
+    /// Persists rows.
     @FunctionalInterface
     public interface Rows {
         /// Sets or deletes a row.
@@ -46,11 +46,11 @@ public final class AuthStore {
         void store(Table table, byte[] key, byte @Nullable [] value);
     }
 
-    /// All rows, as they were kept.
+    /// All rows as stored in the backend.
     ///
     /// @param settings by name
-    /// @param users    encoded authpb.User
-    /// @param roles    encoded authpb.Role
+    /// @param users encoded authpb.User
+    /// @param roles encoded authpb.Role
     public record Stored(Map<String, byte[]> settings, List<byte[]> users, List<byte[]> roles) {}
 
     private static final String ENABLED = "authEnabled";
@@ -58,7 +58,7 @@ public final class AuthStore {
     private static final byte[] YES = {1};
     private static final byte[] NO = {0};
 
-    /// Names are keys of the backend file, and it takes none that is longer.
+    /// Names are backend keys, so bolt's maximum key size applies.
     private static final int MAX_NAME_BYTES = 32768;
 
     private final Rows rows;
@@ -84,12 +84,12 @@ public final class AuthStore {
         this.now = take(loaded);
     }
 
-    /// What was kept, read.
+    /// The decoded auth state.
     public record Loaded(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {}
 
-    /// Reads what was kept.
+    /// Decodes the stored rows.
     ///
-    /// @throws InvalidProtocolBufferException when a row can't be read
+    /// @throws InvalidProtocolBufferException if a row is malformed
     public static Loaded read(Stored stored) throws InvalidProtocolBufferException {
         var users = new HashMap<String, User>();
         for (var row : stored.users()) {
@@ -113,7 +113,7 @@ public final class AuthStore {
                 roles);
     }
 
-    /// The accounts that were kept. Those of a new database get their first revision stored.
+    /// Creates the auth store from the loaded state. For a new database, stores the initial revision.
     ///
     /// @param cluster the cluster version at the entry being applied
     public static AuthStore restore(
@@ -130,7 +130,7 @@ public final class AuthStore {
         return authStore;
     }
 
-    /// Forgets what was, and takes what another member has kept.
+    /// Replaces the state with that of a snapshot received from another member.
     public void replaceBy(Loaded loaded) {
         now = take(loaded);
         tokenListener.restart(enabled);
@@ -144,14 +144,15 @@ public final class AuthStore {
         return new AuthSnapshot(enabled, revision, users, roles);
     }
 
-    /// This moment.
+    /// Returns an immutable snapshot of the current state.
     public AuthSnapshot now() {
         return now;
     }
 
-    // ---- on and off ----
+    // Enabling and disabling
 
-    /// Turns access control on. Needs a user root with the role root, which need not exist.
+    /// Enables authentication. Requires a user `root` that has been granted the role `root`; the role itself need
+    /// not exist.
     public @Nullable Refusal enable() {
         if (enabled) {
             return null;
@@ -179,16 +180,16 @@ public final class AuthStore {
         }
     }
 
-    // ---- names ----
+    // Names
 
-    /// Whether neither a user nor a role can have this name.
+    /// Returns whether a name is too long for a user or a role.
     public static boolean isTooLong(String name) {
         return bytes(name).length > MAX_NAME_BYTES;
     }
 
-    // ---- users ----
+    // Users
 
-    /// Whether a user of this name could be made.
+    /// Returns the error that adding a user with this name would cause, or null.
     public @Nullable Refusal refusesUser(String name) {
         if (name.isEmpty()) {
             return Refusal.USER_EMPTY;
@@ -199,9 +200,9 @@ public final class AuthStore {
         return users.containsKey(name) ? Refusal.USER_EXISTS : null;
     }
 
-    /// Makes a user without roles.
+    /// Adds a user without roles.
     ///
-    /// @param hash of the password
+    /// @param hash the password hash
     /// @param options null to store none
     public @Nullable Refusal addUser(String name, ByteString hash, @Nullable UserAddOptions options) {
         var refusal = refusesUser(name);
@@ -230,9 +231,9 @@ public final class AuthStore {
         return null;
     }
 
-    /// Gives a user another password, and ends its sessions.
+    /// Changes a user's password and invalidates the user's tokens.
     ///
-    /// @param hash of the new password
+    /// @param hash the hash of the new password
     public @Nullable Refusal changePassword(String name, ByteString hash) {
         var user = users.get(name);
         if (user == null) {
@@ -248,7 +249,7 @@ public final class AuthStore {
         return null;
     }
 
-    /// A role that the user has already is no refusal, and no change.
+    /// Grants a role to a user. Granting a role that the user already has is a no-op.
     public @Nullable Refusal grantRole(String name, String role) {
         var user = users.get(name);
         if (user == null) {
@@ -284,8 +285,9 @@ public final class AuthStore {
         return null;
     }
 
-    /// Drops the fields that etcd does not know at the cluster version. `no_password` stays, because newer members keep
-    /// it and it matters only when the password is changed.
+    /// Returns a copy of the user with the given roles, without the fields that etcd does not know at the cluster
+    /// version. `no_password` is kept, because newer members keep it and it matters only when the password is
+    /// changed.
     private User withRoles(User user, List<String> roles) {
         var changed = User.newBuilder()
                 .setName(user.getName())
@@ -303,7 +305,7 @@ public final class AuthStore {
                 user.getRolesList().stream().filter(each -> !each.equals(role)).toList());
     }
 
-    // ---- roles ----
+    // Roles
 
     public @Nullable Refusal addRole(String name) {
         if (name.isEmpty()) {
@@ -320,7 +322,7 @@ public final class AuthStore {
         return null;
     }
 
-    /// Deletes a role, and takes it from all who have it.
+    /// Deletes a role and revokes it from all users.
     public @Nullable Refusal deleteRole(String name) {
         if (enabled && name.equals(AuthInfo.ROOT)) {
             return Refusal.INVALID_AUTH_MANAGEMENT;
@@ -341,14 +343,14 @@ public final class AuthStore {
         return null;
     }
 
-    /// Whether a permission is for no key at all: it has none, or an end that is not behind it.
+    /// Returns whether a permission covers no keys: its key is empty, or its range end is not after its key.
     public static boolean isWithoutKeys(Permission permission) {
         var spans = new KeyRangeSet.Builder();
         spans.add(permission.getKey().toByteArray(), permission.getRangeEnd().toByteArray());
         return spans.build().isEmpty();
     }
 
-    /// Grants a range of keys, or another kind of right to one that was granted before.
+    /// Grants a permission on a key range, or changes the type of an existing permission on the same range.
     public @Nullable Refusal grantPermission(String name, @Nullable Permission permission) {
         if (permission == null) {
             return Refusal.PERMISSION_NOT_GIVEN;
@@ -373,7 +375,7 @@ public final class AuthStore {
         return null;
     }
 
-    /// Takes back a range of keys that was granted just like this.
+    /// Revokes the permission with exactly this key and range end.
     public @Nullable Refusal revokePermission(String name, ByteString key, ByteString end) {
         var role = roles.get(name);
         if (role == null) {
@@ -391,11 +393,11 @@ public final class AuthStore {
         return null;
     }
 
-    // ---- tokens ----
+    // Tokens
 
-    /// A user whose password was found to be right gets a token.
+    /// Registers a token for a user whose password has been verified.
     ///
-    /// @param token empty where tokens are not kept
+    /// @param token empty if the token provider is stateless
     public @Nullable Refusal authenticate(String name, String token) {
         if (!enabled) {
             return Refusal.AUTH_NOT_ENABLED;
@@ -403,22 +405,22 @@ public final class AuthStore {
         if (!users.containsKey(name) || now.hasNoPassword(name)) {
             return Refusal.AUTH_FAILED;
         }
-        // What is no text can't be sent on as the name of who asks.
+        // A name that is not valid UTF-8 cannot be sent as the user name in a request header.
         if (!token.isEmpty() && GoString.isText(name)) {
             tokenListener.opened(token, name);
         }
         return null;
     }
 
-    // ---- what is asked, in log order ----
+    // Queries, in log order
 
-    /// The roles of a user; null when there is none of that name.
+    /// Returns the roles of a user, or null if the user does not exist.
     public @Nullable List<String> rolesOf(String user) {
         var found = users.get(user);
         return found == null ? null : found.getRolesList();
     }
 
-    /// The permissions of a role; null when there is none of that name.
+    /// Returns the permissions of a role, or null if the role does not exist.
     public @Nullable List<Permission> permissionsOf(String role) {
         var found = roles.get(role);
         return found == null ? null : found.getKeyPermissionList();
@@ -432,7 +434,7 @@ public final class AuthStore {
         return now.roleNames();
     }
 
-    // ---- keeping ----
+    // Persistence
 
     private void put(User user) {
         var more = new HashMap<>(users);

@@ -17,18 +17,19 @@ import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What each request needs, and whether somebody has it: the one decision for every way into the keys. Null is
-/// yes. Immutable.
+/// Checks whether a user has the permissions that a request requires. Every access path to the keys uses this class.
+/// Each check returns the error, or null if the request is permitted. Immutable.
 ///
-/// There are two levels. [#door] is the check at admission: everything that a request could touch or show, at every
-/// depth, in both branches of a transaction. [#log] is the check at apply time, on which all members must agree, so it
-/// leaves out what the [ApplyRules] leave out. It always checks a transaction's top-level ranges, as the proposer of
-/// every release does.
+/// There are two levels. [#door] is the check at admission: it covers everything that a request could modify or reveal,
+/// at every depth, in both branches of a transaction. [#log] is the check at apply time, on which all members must
+/// agree, so it omits the checks that the [ApplyRules] omit. It always checks a transaction's top-level ranges, as the
+/// proposer does in every release.
 public final class Authorization {
-    /// What hangs on leases, in the order of keys.
+    /// Looks up the keys attached to leases, in key order.
     @FunctionalInterface
     public interface LeasedKeys {
-        /// The first key on a lease that is not before another one; null when there is none, or no such lease.
+        /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the
+        /// lease does not exist.
         byte @Nullable [] next(long lease, byte[] from);
     }
 
@@ -40,7 +41,7 @@ public final class Authorization {
     private final LeasedKeys leases;
     private final ApplyRules rules;
 
-    /// Whether the requirements that only admission has apply too.
+    /// Whether this is the check at admission, which has additional requirements.
     private final boolean admission;
 
     private Authorization(
@@ -52,27 +53,27 @@ public final class Authorization {
         this.rules = rules;
     }
 
-    /// The check at admission.
+    /// Returns the check at admission.
     ///
-    /// @param leases what is attached to them
+    /// @param leases looks up the keys attached to leases
     public static Authorization door(
             AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, @Nullable Version cluster) {
         return new Authorization(authSnapshot, who, leases, feature -> feature.in(Releases.applying(cluster)), true);
     }
 
-    /// The check at apply time.
+    /// Returns the check at apply time.
     ///
     /// @param leases as for [#door]
     public static Authorization log(AuthSnapshot authSnapshot, AuthInfo who, LeasedKeys leases, ApplyRules rules) {
         return new Authorization(authSnapshot, who, leases, rules, false);
     }
 
-    // ---- entries ----
+    // Log entries
 
-    /// Whether [#log] looks at who asks, and so at whether the rights have changed since the door let it in.
-    /// It does for whatever changes a key itself; it does not for a transaction which leaves that to
-    /// transactions in it and compares nothing, nor for compactions and alarms. A new lease passes for looked at:
-    /// any user may have one, which is not worth a question to the leader each time.
+    /// Returns whether [#log] checks the request's user, and so detects permission changes since admission. It does
+    /// for every request that modifies a key directly. It does not for compactions, alarms, or a transaction that
+    /// has no comparisons and writes only in nested transactions. A lease grant counts as checked: any user may
+    /// request one, so it does not justify a round trip to the leader.
     public static boolean isLookedAtInTheLog(InternalRaftRequestOrBuilder request) {
         if (request.hasCompaction() || request.hasAlarm()) {
             return false;
@@ -87,8 +88,8 @@ public final class Authorization {
         return ops.stream().anyMatch(op -> op.hasRequestPut() || op.hasRequestDeleteRange());
     }
 
-    /// Whether a request of the log may be applied; also whether one may be proposed that asks for nothing
-    /// beyond its own fields.
+    /// Checks a raft request at apply time, or at admission if it needs no permissions beyond those that its fields
+    /// imply.
     public @Nullable Refusal request(InternalRaftRequestOrBuilder request) {
         if (!authSnapshot.enabled()) {
             return null;
@@ -123,7 +124,7 @@ public final class Authorization {
         return admission ? demandedHere(request) : null;
     }
 
-    /// What etcd 3.3 lets anybody do, and its later releases don't.
+    /// Checks, at admission only, the requests that etcd 3.3 allows for anyone but later releases restrict.
     private @Nullable Refusal demandedHere(InternalRaftRequestOrBuilder request) {
         if (request.hasCompaction()) {
             return authSnapshot.isRoot(who);
@@ -139,7 +140,7 @@ public final class Authorization {
         return refusal != null && own ? null : refusal;
     }
 
-    /// Whether it changes or lists users and roles, or turns access control on or off.
+    /// Returns whether the request changes or lists users and roles, or enables, disables or queries authentication.
     private static boolean isAdministration(InternalRaftRequestOrBuilder request) {
         return request.hasAuthEnable()
                 || request.hasAuthDisable()
@@ -157,14 +158,14 @@ public final class Authorization {
                 || request.hasAuthRoleList();
     }
 
-    // ---- keys ----
+    // Keys
 
-    /// Whether such a request may be carried out.
+    /// Checks a range request.
     public @Nullable Refusal range(RangeRequest range) {
         return read(range.getKey(), range.getRangeEnd());
     }
 
-    /// Whether such a request may be carried out.
+    /// Checks a put request.
     public @Nullable Refusal put(PutRequest put) {
         var refusal = write(put.getKey(), ByteString.EMPTY);
         return refusal != null ? refusal : putOptions(put);
@@ -178,7 +179,7 @@ public final class Authorization {
         return refusal;
     }
 
-    /// Whether such a request may be carried out.
+    /// Checks a delete request.
     public @Nullable Refusal delete(DeleteRangeRequest delete) {
         var refusal = write(delete.getKey(), delete.getRangeEnd());
         if (refusal == null && delete.getPrevKv()) {
@@ -187,7 +188,7 @@ public final class Authorization {
         return refusal;
     }
 
-    /// Whether such a request may be carried out.
+    /// Checks a transaction's comparisons and both of its branches.
     public @Nullable Refusal txn(TxnRequest txn) {
         if (!authSnapshot.enabled()) {
             return null;
@@ -223,29 +224,29 @@ public final class Authorization {
         return refusal != null ? refusal : ifChecked(putOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
     }
 
-    /// Drops the refusal of a check that the applying release does not make.
+    /// Discards the error of a check that the applying release does not perform.
     private @Nullable Refusal ifChecked(@Nullable Refusal refusal, Feature check) {
         return refusal == null || admission || rules.has(check) ? refusal : null;
     }
 
-    /// Whoever watches keys reads them.
+    /// Checks a watch, which requires read permission on its range.
     public @Nullable Refusal watch(byte[] key, byte[] end) {
         return authSnapshot.may(who, key, end, Kind.READ, rules);
     }
 
-    // ---- leases ----
+    // Leases
 
     private @Nullable Refusal leaseRevoke(long id) {
         var refusal = somebody();
         return refusal != null ? refusal : lease(id);
     }
 
-    /// Whoever keeps a lease alive keeps its keys.
+    /// Checks a lease renewal. It keeps the attached keys alive, so it requires the same permissions as a revocation.
     public @Nullable Refusal leaseRenew(long id) {
         return leaseRevoke(id);
     }
 
-    /// Whether these keys, which hang on leases, may be shown.
+    /// Checks read permission on keys that are attached to leases.
     public @Nullable Refusal leasedKeys(Iterable<byte[]> keys) {
         var refusal = somebody();
         if (refusal == null && authSnapshot.enabled()) {
@@ -259,8 +260,8 @@ public final class Authorization {
         return refusal;
     }
 
-    /// Whoever revokes a lease, or hangs a key on it, has all its keys in hand. There may be many, and each put of one
-    /// asks: so it is not each key that is looked at, but each range that was granted.
+    /// Checks write permission on all keys of a lease, which is required to revoke it or attach a key to it. Every
+    /// put with the lease runs this check and there may be many keys, so it examines one key per granted range.
     public @Nullable Refusal lease(long id) {
         var refusal = authSnapshot.enabled() ? writeLeasedKeys(id) : null;
         if (refusal == null || admission) {
@@ -284,9 +285,9 @@ public final class Authorization {
         return null;
     }
 
-    // ---- anything else ----
+    // Other requests
 
-    /// What only a user with the root role may do.
+    /// Requires the root role.
     public @Nullable Refusal root() {
         return authSnapshot.isRoot(who);
     }
@@ -296,7 +297,7 @@ public final class Authorization {
         return authSnapshot.enabled() && who.user().isEmpty() ? Refusal.USER_EMPTY : null;
     }
 
-    /// What any user may do, but not nobody.
+    /// Requires an existing, authenticated user.
     public @Nullable Refusal somebody() {
         return authSnapshot.isSomebody(who);
     }

@@ -7,16 +7,15 @@ import dev.cetera.golang.GoString;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
-/// bcrypt as Go's library does it: version 2a, and what a password has beyond 72 bytes is not looked at.
-/// Shared.
+/// bcrypt as in Go's library: version 2a, ignoring password bytes beyond the first 72. Thread-safe.
 public final class Bcrypt implements PasswordHasher {
-    /// etcd's.
+    /// etcd's default cost.
     public static final int COST = 10;
 
-    /// Of a password, as far as it is looked at.
+    /// The number of password bytes that affect the hash.
     public static final int MAX_BYTES = 72;
 
-    /// Of a password that nobody can guess: more than anybody tries.
+    /// The entropy of a generated password, in bytes.
     private static final int RANDOM_BYTES = 32;
 
     private final int cost;
@@ -24,9 +23,9 @@ public final class Bcrypt implements PasswordHasher {
     private final BCrypt.Hasher hasher;
     private final BCrypt.Verifyer verifier;
 
-    /// Hashes of one cost; those of any other can be checked too.
+    /// Creates a hasher with the given cost. It verifies hashes of any cost.
     ///
-    /// @param cost binary logarithm of the rounds, from 4 to 31
+    /// @param cost binary logarithm of the number of rounds, from 4 to 31
     public Bcrypt(int cost, SecureRandom random) {
         this.cost = cost;
         this.random = random;
@@ -35,7 +34,7 @@ public final class Bcrypt implements PasswordHasher {
         this.verifier = BCrypt.verifyer(version, LongPasswordStrategies.truncate(version));
     }
 
-    /// Whether a password has bytes that its hash would not depend on.
+    /// Returns whether a password is longer than [#MAX_BYTES], so that its hash would ignore part of it.
     public static boolean isTooLong(String password) {
         return GoString.bytes(password).size() > MAX_BYTES;
     }

@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 
 /// The password hasher and the token listener of the auth store. Immutable.
 public record CredentialProviders(PasswordHasher hashing, TokenListener sessions) {
-    /// As etcd hashes; nobody keeps tokens.
+    /// Returns providers with etcd's default hashing and no token tracking.
     public static CredentialProviders withoutSessions() {
         return new CredentialProviders(new Bcrypt(Bcrypt.COST, new SecureRandom()), TokenListener.NONE);
     }

@@ -25,11 +25,11 @@ final class KeyRangeSet {
         this.spans = spans;
     }
 
-    /// Gathers granted ranges. Confined to its user.
+    /// Collects granted ranges. Not thread-safe.
     static final class Builder {
         private final List<Span> granted = new ArrayList<>();
 
-        /// @param end as in a request: empty for the one key, one zero byte for no end
+        /// @param end as in a request: empty for a single key, one zero byte for no upper bound
         void add(byte[] key, byte[] end) {
             var last = end.length == 0 ? next(key) : isOpen(end) ? null : end;
             if (key.length > 0 && (last == null || Arrays.compareUnsigned(key, last) < 0)) {
@@ -56,9 +56,10 @@ final class KeyRangeSet {
         return spans.isEmpty();
     }
 
-    /// Whether all keys of a range are in it. An inverted range counts as its first key; see [PermissionTree].
+    /// Returns whether the set contains all keys of a range. An inverted range counts as its first key; see
+    /// [PermissionTree].
     ///
-    /// @param end as in a request: empty for the one key, one zero byte for no end
+    /// @param end as in a request: empty for a single key, one zero byte for no upper bound
     boolean covers(byte[] key, byte[] end) {
         var span = key.length == 0 ? null : at(key);
         if (span == null) {
@@ -67,13 +68,13 @@ final class KeyRangeSet {
         return end.length == 0 || compareEnds(isOpen(end) ? null : end, span.end()) <= 0;
     }
 
-    /// Up to where all keys from one on are in it, if that one is; null for no end.
+    /// Returns the end of the span that contains `key`; null if it is unbounded or there is no such span.
     byte @Nullable [] endAround(byte[] key) {
         var span = at(key);
         return span == null ? null : span.end();
     }
 
-    /// The span that a key lies in.
+    /// Returns the span that contains `key`, or null.
     private @Nullable Span at(byte[] key) {
         int low = 0;
         int high = spans.size() - 1;
@@ -95,12 +96,12 @@ final class KeyRangeSet {
         return end.length == 1 && end[0] == 0;
     }
 
-    /// The first key after this one.
+    /// Returns the immediate successor of `key`.
     static byte[] next(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 
-    /// Null is above everything.
+    /// Compares range ends; null sorts above all keys.
     private static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         if (a == null) {
             return b == null ? 0 : 1;

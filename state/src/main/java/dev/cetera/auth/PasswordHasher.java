@@ -5,12 +5,12 @@ import com.google.protobuf.ByteString;
 /// Creates and verifies password hashes. It is injected because a strong hash is slow and needs randomness, and a
 /// simulation can afford neither.
 public interface PasswordHasher {
-    /// The hash in the text form that is stored. Takes tens of milliseconds where it is done in earnest.
+    /// Returns the hash in its stored text form. A production implementation takes tens of milliseconds.
     ByteString hash(String password);
 
-    /// Whether a password belongs to a stored hash; false for what is no hash. As slow as [#hash].
+    /// Returns whether a password matches a stored hash; false if the hash is malformed. As slow as [#hash].
     boolean matches(ByteString hash, String password);
 
-    /// A password that nobody knows and nobody can guess.
+    /// Returns a random, unguessable password.
     String unknowable();
 }

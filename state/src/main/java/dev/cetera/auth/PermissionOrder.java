@@ -44,7 +44,8 @@ final class PermissionOrder {
         }
     }
 
-    /// All but the last are in order, so only that one can be less than what stands six places before it.
+    /// Reproduces the gap pass of Go's sort. All elements but the last are sorted, so only the last can be less
+    /// than the one six positions before it.
     private static void exchangeFarApart(List<Permission> permissions) {
         int last = permissions.size() - 1;
         if (last >= GAP && last < MOST && BY_KEY.compare(permissions.get(last), permissions.get(last - GAP)) < 0) {

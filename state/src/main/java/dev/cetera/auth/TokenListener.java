@@ -3,7 +3,7 @@ package dev.cetera.auth;
 /// Receives, entry by entry, the changes that affect client tokens. Every member receives the same calls, so all know
 /// the same tokens. Called on the applier thread; must not block.
 public interface TokenListener {
-    /// Nobody keeps tokens.
+    /// A listener that ignores all calls.
     TokenListener NONE = new TokenListener() {
         @Override
         public void enabled() {}
@@ -21,18 +21,18 @@ public interface TokenListener {
         public void restart(boolean enabled) {}
     };
 
-    /// Access control is on from now on.
+    /// Called when authentication is enabled.
     void enabled();
 
-    /// Access control is off from now on; no token is good any more.
+    /// Called when authentication is disabled, which invalidates all tokens.
     void disabled();
 
-    /// A user has got a token.
+    /// Called when a token is issued to a user.
     void opened(String token, String user);
 
-    /// A user has another password, or is gone: none of its tokens is good any more.
+    /// Called when a user is deleted or its password changes, which invalidates all its tokens.
     void ended(String user);
 
-    /// The state has come as a whole; who had which token is not in it.
+    /// Called when the auth state is loaded from a backend or snapshot, which contains no tokens.
     void restart(boolean enabled);
 }

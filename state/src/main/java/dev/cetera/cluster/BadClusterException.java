@@ -1,6 +1,6 @@
 package dev.cetera.cluster;
 
-/// What an operator wrote about the cluster can't be used; the message is etcd's.
+/// Thrown if the cluster configuration given by the operator is invalid. The message is etcd's.
 public final class BadClusterException extends Exception {
     private static final long serialVersionUID = 1;
 

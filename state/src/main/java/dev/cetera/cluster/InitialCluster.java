@@ -8,18 +8,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/// The founding members as `--initial-cluster` names them. Immutable.
+/// The initial members, as given by `--initial-cluster`. Immutable.
 public final class InitialCluster {
-    /// Sorted, checked URLs.
+    /// The validated, sorted peer URLs of each member.
     private final SortedMap<String, List<String>> urlsByName;
 
     private InitialCluster(SortedMap<String, List<String>> urlsByName) {
         this.urlsByName = urlsByName;
     }
 
-    /// Reads `name=url,name=url,…`; a name may come more than once, in any order.
+    /// Parses `name=url,name=url,…`. A name may appear more than once, in any order.
     ///
-    /// @throws BadClusterException if a URL is bad
+    /// @throws BadClusterException if a URL is invalid
     public static InitialCluster parse(String text) throws BadClusterException {
         var texts = new TreeMap<String, List<String>>();
         for (var part : text.split(",", -1)) {
@@ -41,11 +41,11 @@ public final class InitialCluster {
         return new InitialCluster(urlsByName);
     }
 
-    /// Checks that the local member is in it and no URL comes twice. When founding, [#checkAdvertised] goes
-    /// between the two in etcd; whoever does both may do that first or last, only which of two mistakes is
-    /// told depends on it.
+    /// Checks that the local member is listed and that no URL appears twice. At bootstrap, etcd runs
+    /// [#checkAdvertised] between these two checks. Callers may run it before or after; the order only affects
+    /// which error is reported.
     ///
-    /// @throws BadClusterException with etcd's text
+    /// @throws BadClusterException with etcd's message
     public void check(String localName) throws BadClusterException {
         if (!urlsByName.containsKey(localName)) {
             throw new BadClusterException(
@@ -61,12 +61,12 @@ public final class InitialCluster {
         }
     }
 
-    /// Checks that the local member advertises what the founding set says of it.
+    /// Checks that the local member's advertised peer URLs match its URLs in the initial cluster.
     ///
-    /// @param advertised checked, as by [PeerUrls#parse]
-    /// @param resolve    a URL with its host's name resolved to an address; the same URL where the host is
-    ///                   one, or is `localhost`
-    /// @throws BadClusterException with etcd's text if they aren't the same
+    /// @param advertised validated as by [PeerUrls#parse]
+    /// @param resolve resolves the host name of a URL to an address; returns the URL unchanged if the host is an
+    ///     address or `localhost`
+    /// @throws BadClusterException with etcd's message if they differ
     public void checkAdvertised(String localName, List<String> advertised, UnaryOperator<String> resolve)
             throws BadClusterException {
         var expected = urls(localName);
@@ -94,7 +94,8 @@ public final class InitialCluster {
                                 + " but missing from --initial-cluster=" + named);
     }
 
-    /// Why two sorted lists of URLs aren't the same once resolved, in etcd's words; empty if they are.
+    /// Compares two sorted lists of URLs after resolving them. Returns etcd's description of the difference, or an
+    /// empty string if they are equal.
     public static String difference(List<String> a, List<String> b, UnaryOperator<String> resolve) {
         if (a.size() != b.size()) {
             return "len(" + quoted(a) + ") != len(" + quoted(b) + ")";
@@ -114,10 +115,10 @@ public final class InitialCluster {
         return urls.isEmpty() ? "[]" : "[\"" + String.join("\" \"", urls) + "\"]";
     }
 
-    /// Who the founders are.
+    /// Computes the IDs of the initial members and of the cluster.
     ///
     /// @param token `--initial-cluster-token`, or the whole discovery URL
-    /// @throws BadClusterException if two would have the same id, or one none
+    /// @throws BadClusterException if two members would have the same ID, or one would have ID 0
     public Resolved found(String token) throws BadClusterException {
         var members = new TreeMap<Long, Member>(Long::compareUnsigned);
         for (var entry : urlsByName.entrySet()) {
@@ -133,17 +134,17 @@ public final class InitialCluster {
         return new Resolved(MemberId.cluster(members.keySet()), List.copyOf(members.values()));
     }
 
-    /// Of one name, sorted; empty if the name isn't in it.
+    /// Returns the sorted URLs of a member, or an empty list if the name is unknown.
     public List<String> urls(String name) {
         return urlsByName.getOrDefault(name, List.of());
     }
 
-    /// In order.
+    /// Returns the member names, sorted.
     public List<String> names() {
         return List.copyOf(urlsByName.keySet());
     }
 
-    /// As the flag takes it, sorted; what the log shows.
+    /// Returns the sorted `name=url` pairs in the flag's syntax, as shown in the server log.
     @Override
     public String toString() {
         var pairs = new ArrayList<String>();
@@ -160,8 +161,7 @@ public final class InitialCluster {
             members = List.copyOf(members);
         }
 
-        /// The conf changes that every founder's log begins with: at term 1, from index 1, all of them
-        /// committed.
+        /// Returns the conf changes that start every initial member's log: at term 1, from index 1, all committed.
         public List<ConfChange> confChanges() {
             return members.stream().map(member -> Members.add(0, member)).toList();
         }

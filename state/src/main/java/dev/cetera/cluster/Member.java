@@ -3,38 +3,38 @@ package dev.cetera.cluster;
 import dev.cetera.v2.V2FormatException;
 import java.util.List;
 
-/// One member, as all members know it. Immutable.
+/// A cluster member, as recorded in the replicated membership. Immutable.
 ///
-/// @param id         unsigned, never 0
-/// @param peerUrls   where other members reach it
-/// @param name       empty until its process has started and published itself
-/// @param clientUrls empty until then
-/// @param learner    gets the log but has no vote (clusters of version 3.4 and later)
+/// @param id unsigned, never 0
+/// @param peerUrls the URLs at which other members reach it
+/// @param name empty until the member has started and published its attributes
+/// @param clientUrls empty until the member has published its attributes
+/// @param learner whether it replicates the log without voting (cluster version 3.4 and later)
 public record Member(long id, List<String> peerUrls, String name, List<String> clientUrls, boolean learner) {
     public Member {
         peerUrls = List.copyOf(peerUrls);
         clientUrls = List.copyOf(clientUrls);
     }
 
-    /// A voter that has not published itself yet.
+    /// Returns a voter that has not published its attributes yet.
     public static Member of(long id, List<String> peerUrls, String name) {
         return new Member(id, peerUrls, name, List.of(), false);
     }
 
-    /// Reads an array of members, each of the form that [#json] has, in the order of the text.
+    /// Parses a JSON array of members in the format of [#json], preserving their order.
     ///
-    /// @throws V2FormatException when the text is something else
+    /// @throws V2FormatException if the text is malformed
     public static List<Member> listFromJson(String json) throws V2FormatException {
         return MemberJson.list(json);
     }
 
-    /// What the member says of itself.
+    /// The attributes that a member publishes about itself.
     public record Attributes(String name, List<String> clientUrls) {
         public Attributes {
             clientUrls = List.copyOf(clientUrls);
         }
 
-        /// As `PUT /0/members/<id>/attributes` carries it.
+        /// Returns the JSON value of `PUT /0/members/<id>/attributes`.
         public String json() {
             return MemberJson.attributes(this);
         }
@@ -48,7 +48,7 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
         return new Attributes(name, clientUrls);
     }
 
-    /// As in a conf change's context and in bucket `members`.
+    /// Returns the JSON used in a conf change's context and in the bucket `members`.
     public String json() {
         return MemberJson.member(this);
     }

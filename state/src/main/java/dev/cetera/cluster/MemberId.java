@@ -9,29 +9,30 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/// Ids of members and clusters: unsigned 64-bit numbers, the first eight bytes of a SHA-1. Their text is
-/// lower-case hex without leading zeros. Founders compute each other's, so not a byte may differ.
+/// Member and cluster IDs: unsigned 64-bit numbers, the first eight bytes of a SHA-1 hash. Their text form is lowercase
+/// hex without leading zeros. Initial members compute each other's IDs, so the hash input must match etcd's byte for
+/// byte.
 public final class MemberId {
     private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{1,16}");
 
     private MemberId() {}
 
-    /// Id of a founding member.
+    /// Returns the ID of an initial member.
     ///
     /// @param peerUrls in any order
-    /// @param token    `--initial-cluster-token`, or the whole discovery URL
+    /// @param token `--initial-cluster-token`, or the whole discovery URL
     public static long founding(List<String> peerUrls, String token) {
         return hash(String.join("", peerUrls.stream().sorted().toList()) + token);
     }
 
-    /// Id of a member added to a running cluster.
+    /// Returns the ID of a member added to a running cluster.
     ///
     /// @param unixSeconds when the request was received
     public static long added(List<String> peerUrls, long unixSeconds) {
         return founding(peerUrls, Long.toString(unixSeconds));
     }
 
-    /// Id of the cluster that these members found; later changes don't alter it.
+    /// Returns the ID of the cluster bootstrapped by these members. Later membership changes do not affect it.
     public static long cluster(Collection<Long> founders) {
         var bytes = ByteBuffer.allocate(founders.size() * Long.BYTES);
         founders.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);
@@ -42,7 +43,7 @@ public final class MemberId {
         return Long.toHexString(id);
     }
 
-    /// Empty if the text is no id; leading zeros and capitals are accepted.
+    /// Parses an ID, accepting leading zeros and uppercase digits. Returns empty if the text is invalid.
     public static OptionalLong parse(String text) {
         return HEX.matcher(text).matches() ? OptionalLong.of(Long.parseUnsignedLong(text, 16)) : OptionalLong.empty();
     }

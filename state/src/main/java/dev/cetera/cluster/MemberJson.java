@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// The JSON of members, field for field as Go's encoder writes it:
-/// `{"id":1,"peerURLs":["http://…"],"isLearner":true,"name":"m1","clientURLs":["http://…"]}`.
-/// What is empty or false is left out, except id and peer URLs. Read in any order, names in any case, unknown
-/// ones skipped.
+/// Encodes members as JSON, field for field as Go's encoder does:
+/// `{"id":1,"peerURLs":["http://…"],"isLearner":true,"name":"m1","clientURLs":["http://…"]}`. Empty and false fields
+/// are omitted, except the ID and peer URLs. The decoder accepts fields in any order, matches names case-insensitively,
+/// and skips unknown ones.
 final class MemberJson {
     private MemberJson() {}
 
@@ -25,7 +25,7 @@ final class MemberJson {
         return out.append('}').toString();
     }
 
-    /// The part of a member that raft needs, as it stands in the tree.
+    /// Returns the member's `raftAttributes` value in the v2 store.
     static String raftAttributes(Member member) {
         var out = new StringBuilder("{");
         raftFields(out, member);
@@ -56,12 +56,12 @@ final class MemberJson {
         }
     }
 
-    /// What a conf change says of a member.
+    /// The decoded context of a conf change.
     ///
-    /// @param promote the member exists and is to get its vote; nothing else is said of it
+    /// @param promote whether the change promotes an existing learner; only the member's ID is set then
     record Context(Member member, boolean promote) {}
 
-    /// Reads any of the forms above; what isn't there is empty, 0 or false.
+    /// Parses any of the formats that this class writes. Missing fields are empty, 0 or false.
     static Context read(String json) throws V2FormatException {
         var in = new JsonReader(new StringReader(json));
         in.setStrictness(Strictness.STRICT);
@@ -74,7 +74,7 @@ final class MemberJson {
         } catch (V2FormatException e) {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException e) {
-            // The last two are how the JSON library reports a value of the wrong kind.
+            // Gson reports a value of the wrong type with the last two.
             throw new V2FormatException("invalid member JSON: " + json, e);
         }
     }

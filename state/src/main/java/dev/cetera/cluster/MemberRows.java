@@ -25,7 +25,7 @@ public final class MemberRows {
 
     private MemberRows() {}
 
-    /// The rows of all members, all removed members and the version.
+    /// Returns the rows of all members, all removed members and the cluster version.
     public static List<BucketWrite> all(Membership membership) {
         var rows = new ArrayList<BucketWrite>();
         membership.members().forEach(member -> rows.add(member(member)));
@@ -71,7 +71,7 @@ public final class MemberRows {
         return MemberId.parse(text).orElseThrow(() -> new V2FormatException("invalid member ID: " + text));
     }
 
-    /// Returns null unless the row says that a downgrade is enabled.
+    /// Returns the target version in a downgrade row, or null if no downgrade is enabled.
     public static @Nullable Version readDowngradeTarget(byte[] value) throws V2FormatException {
         var json = new String(value, UTF_8);
         try {

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Where the membership stands in the legacy tree. Confined to the applier thread.
+/// The layout of the membership in the v2 store. Confined to the applier thread.
 ///
 /// ```
 /// /0/members/<id>/raftAttributes   {"peerURLs":["http://…"]}
-/// /0/members/<id>/attributes       {"name":"m1","clientURLs":["http://…"]}   once it has published itself
+/// /0/members/<id>/attributes       {"name":"m1","clientURLs":["http://…"]}   once published
 /// /0/removed_members/<id>          empty
-/// /0/version                       3.3.0                                     once it is decided
+/// /0/version                       3.3.0                                     once decided
 /// ```
 final class MemberTree {
     static final String VERSION = V2Store.CLUSTER + "/version";
@@ -40,13 +40,13 @@ final class MemberTree {
         return path(id) + "/" + ATTRIBUTES;
     }
 
-    /// The text of the id in the path of a member's attributes, null for any other path.
+    /// Returns the ID segment of a member's attributes path, or null for any other path.
     static @Nullable String publisher(String path) {
         var names = path.split("/", -1);
         return names.length == 5 && path.startsWith(MEMBERS + "/") && names[4].equals(ATTRIBUTES) ? names[3] : null;
     }
 
-    // ---- writing: the tree was validated, so none of it can fail ----
+    // Writes, which cannot fail because the v2 store was validated
 
     void add(Member member) {
         demandDone(store.create(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
@@ -79,7 +79,7 @@ final class MemberTree {
         }
     }
 
-    // ---- reading ----
+    // Reads
 
     Membership load() throws V2FormatException {
         var members = new ArrayList<Member>();

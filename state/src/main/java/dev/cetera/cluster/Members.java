@@ -22,11 +22,11 @@ import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The cluster's members and its version, kept in the legacy tree.
+/// The cluster's members and its version, stored in the v2 store.
 ///
-/// Confined to the applier thread, except [#now], which any thread may call.
+/// Confined to the applier thread, except for [#now], which any thread may call.
 ///
-/// Invariant: [#now] is what [#load] would read from the tree, apart from the downgrade.
+/// Invariant: [#now] equals what [#load] would read from the v2 store, apart from the downgrade target.
 public final class Members {
     private static final byte[] NO_CONTEXT = new byte[0];
 
@@ -35,7 +35,7 @@ public final class Members {
     private final long maxLearners;
     private volatile Membership now = Membership.NONE;
 
-    /// Over a store that is empty, or else to be read by [#load].
+    /// Creates an instance with a limit of one learner. Call [#load] unless the store is empty.
     public Members(V2Store store) {
         this(store, 1);
     }
@@ -47,7 +47,7 @@ public final class Members {
         this.maxLearners = maxLearners;
     }
 
-    /// Encodes a v2 store that holds nothing but this membership, as raft snapshots of etcd 3.6 and later carry it.
+    /// Encodes a v2 store that contains only this membership, as in the raft snapshots of etcd 3.6 and later.
     public static byte[] toV2Store(Membership membership) {
         var store = new V2Store();
         var tree = new MemberTree(store);
@@ -62,7 +62,7 @@ public final class Members {
         return store.save();
     }
 
-    /// Returns an independent copy, on which changes can be tried.
+    /// Returns an independent copy for trying out changes.
     public Members copy() throws V2FormatException {
         var store = new V2Store();
         store.recover(toV2Store(now));
@@ -71,28 +71,28 @@ public final class Members {
         return copy;
     }
 
-    /// Sets the downgrade after [#load]. Only the backend stores it.
+    /// Sets the downgrade target after [#load]. Only the backend stores it.
     public void restoreDowngrade(@Nullable Version target) {
         now = now.withDowngradeTarget(target);
     }
 
-    /// The membership as of the last applied entry.
+    /// Returns the membership as of the last applied entry.
     public Membership now() {
         return now;
     }
 
-    /// Reads everything from the tree, after that was recovered from a snapshot.
+    /// Loads the membership from the v2 store, after the store was recovered from a snapshot.
     ///
-    /// @throws V2FormatException if the tree holds something else where members should be
+    /// @throws V2FormatException if the membership keys are malformed
     public void load() throws V2FormatException {
         now = tree.load();
     }
 
-    // ---- conf changes ----
+    // Conf changes
 
-    /// Why a conf change can't be applied; null if it can.
+    /// Returns the reason why a conf change cannot be applied, or null if it can.
     ///
-    /// @throws V2FormatException if its context can't be read
+    /// @throws V2FormatException if its context is malformed
     public @Nullable MembershipRefusal validate(ConfChange change) throws V2FormatException {
         return validate(change, clusterRules());
     }
@@ -138,7 +138,7 @@ public final class Members {
         return urlTaken(added) ? MembershipRefusal.PEER_URL_EXISTS : null;
     }
 
-    /// Whether another member has one of these peer URLs, letter for letter.
+    /// Returns whether another member has one of these peer URLs, compared as exact strings.
     private boolean urlTaken(Member changed) {
         return now.members().stream()
                 .filter(other -> other.id() != changed.id())
@@ -155,14 +155,14 @@ public final class Members {
         return now.members().stream().filter(Member::learner).count();
     }
 
-    /// Applies a committed conf change: validates it, then changes the tree.
+    /// Applies a committed conf change: validates it, then updates the v2 store.
     ///
-    /// @throws V2FormatException if its context can't be read: the member must stop
+    /// @throws V2FormatException if its context is malformed; the member must stop
     public MembershipChange apply(ConfChange change) throws V2FormatException {
         return apply(change, clusterRules());
     }
 
-    /// As above, by rules that may differ from those of the cluster version.
+    /// Like [#apply(ConfChange)], by rules that may differ from those of the cluster version.
     public MembershipChange apply(ConfChange change, ApplyRules rules) throws V2FormatException {
         var refusal = validate(change, rules);
         if (refusal != null) {
@@ -187,11 +187,11 @@ public final class Members {
         };
     }
 
-    /// Applies committed changes in the form of etcd 3.4 and later: all of them or, when one is refused, none. What
-    /// describes an added member can only be the context, so there may be one such member in it.
+    /// Applies a committed `ConfChangeV2` (etcd 3.4 and later) atomically: if one change is rejected, none is
+    /// applied. Only the shared context can describe an added member, so it can add at most one.
     ///
-    /// @return null when one was refused
-    /// @throws V2FormatException if the context can't be read: the member must stop
+    /// @return null if a change was rejected
+    /// @throws V2FormatException if the context is malformed; the member must stop
     public @Nullable List<MembershipChange> apply(ConfChangeV2 several) throws V2FormatException {
         var changes = several.changes().stream()
                 .filter(single -> single.nodeId() != 0)
@@ -249,7 +249,7 @@ public final class Members {
         now = now.withMembers(members, now.removed());
     }
 
-    /// Whether a change of the type `ADD_NODE` promotes a learner, and does not add a member.
+    /// Returns whether an `ADD_NODE` change promotes a learner rather than adding a member.
     public static boolean isPromotion(ConfChange change) throws V2FormatException {
         return context(change).promote();
     }
@@ -263,13 +263,13 @@ public final class Members {
         return context;
     }
 
-    // ---- member requests ----
+    // Member requests
 
-    /// Applies a v2 request if it is one about membership: a member's attributes or the cluster's version.
-    /// Null if it is an ordinary one, for [V2Store#apply].
+    /// Applies a v2 request that sets a member's attributes or the cluster version. Returns null for any other
+    /// request, which the caller passes to [V2Store#apply].
     ///
-    /// @throws V2FormatException if it is one but can't be read, or is about a member that never was: the
-    ///     member must stop
+    /// @throws V2FormatException if the request is malformed or names a member that never existed; the member must
+    ///     stop
     public @Nullable MembershipChange apply(Request request) throws V2FormatException {
         if (!isPlainPut(request)) {
             return null;
@@ -306,20 +306,21 @@ public final class Members {
         tree.setVersion(version);
         now = now.withVersion(version);
         if (Feature.BACKEND_MEMBERSHIP.in(before) && !Feature.BACKEND_MEMBERSHIP.in(version)) {
-            // Members rebuilt their stores at different entries, and v2 requests depend on the store's index.
+            // Members may have rebuilt their v2 stores at different entries, and v2 requests depend on the store index.
             store.recover(toV2Store(now));
         }
         return new MembershipChange.VersionSet(before, version, List.of(MemberRows.version(version)));
     }
 
-    /// Whether a v3 request is one for [#apply(InternalRaftRequest)].
+    /// Returns whether a v3 request must be passed to [#apply(InternalRaftRequest)].
     public static boolean concerns(InternalRaftRequest request) {
         return request.hasClusterVersionSet() || request.hasClusterMemberAttrSet() || request.hasDowngradeInfoSet();
     }
 
-    /// Applies a v3 request that sets a member's attributes, the cluster version or the downgrade.
+    /// Applies a v3 request that sets a member's attributes, the cluster version or the downgrade info.
     ///
-    /// @throws V2FormatException if it names an invalid version or a member that never was: the member must stop
+    /// @throws V2FormatException if it names an invalid version or a member that never existed; the member must
+    ///     stop
     public MembershipChange apply(InternalRaftRequest request) throws V2FormatException {
         if (request.hasClusterVersionSet()) {
             var set = request.getClusterVersionSet();
@@ -349,23 +350,23 @@ public final class Members {
                 .build();
     }
 
-    // ---- what to propose ----
+    // Proposals
 
-    /// The request by which a member publishes itself.
+    /// Returns the v2 request that publishes a member's attributes.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static Request publish(long requestId, long memberId, Member.Attributes attributes) {
         return put(requestId, MemberTree.attributesPath(memberId), attributes.json());
     }
 
-    /// The request by which a leader sets the cluster's version.
+    /// Returns the v2 request with which the leader sets the cluster version.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static Request setVersion(long requestId, Version version) {
         return put(requestId, MemberTree.VERSION, version.text());
     }
 
-    /// The v3 request by which a member publishes itself.
+    /// Returns the v3 request that publishes a member's attributes.
     public static InternalRaftRequest.Builder publishV3(long memberId, Member.Attributes attributes) {
         return InternalRaftRequest.newBuilder()
                 .setClusterMemberAttrSet(ClusterMemberAttrSetRequest.newBuilder()
@@ -375,17 +376,17 @@ public final class Members {
                                 .addAllClientUrls(attributes.clientUrls())));
     }
 
-    /// The v3 request by which a leader sets the cluster version.
+    /// Returns the v3 request with which the leader sets the cluster version.
     public static InternalRaftRequest.Builder setVersionV3(Version version) {
         return InternalRaftRequest.newBuilder()
                 .setClusterVersionSet(ClusterVersionSetRequest.newBuilder().setVer(version.text()));
     }
 
-    /// Adds the v2 form to a request of [#publishV3] or [#setVersionV3], unless all members at the cluster version read
-    /// v3 requests. etcd up to 3.6 applies the v2 form of such an entry, and 3.7 ignores it, so the entry is safe
-    /// whatever the members run.
+    /// Adds the v2 form to a request from [#publishV3] or [#setVersionV3], unless all members at the cluster
+    /// version read v3 requests. etcd up to 3.6 applies the v2 form of such an entry, and 3.7 ignores it, so the
+    /// entry is safe for any mix of releases.
     ///
-    /// @param request with its header
+    /// @param request a request whose header is already set
     public static void addV2Form(InternalRaftRequest.Builder request, @Nullable Version cluster) {
         if (Feature.V3_MEMBERSHIP_ENTRIES.in(cluster)) {
             return;
@@ -406,8 +407,9 @@ public final class Members {
         return new Member.Attributes(attributes.getName(), attributes.getClientUrlsList());
     }
 
-    /// The request that sets the cluster version only if version and members are still those of `expected`, and the
-    /// [requirements][VersionRequirements] are met. etcd ignores the condition, so no member may be one of etcd.
+    /// Returns a request that sets the cluster version only if the version and the members still match `expected`,
+    /// and the [requirements][VersionRequirements] are met. etcd ignores the condition, so the cluster must have no
+    /// etcd members.
     public static InternalRaftRequest.Builder setVersionIf(Membership expected, Version version) {
         var request = setVersionV3(version);
         request.getClusterVersionSetBuilder().setPrecondition(precondition(expected));
@@ -419,14 +421,14 @@ public final class Members {
                 && request.getClusterVersionSet().hasPrecondition();
     }
 
-    /// The request that enables a downgrade, or with null ends it.
+    /// Returns the request that enables a downgrade, or ends it if `target` is null.
     public static InternalRaftRequest.Builder setDowngrade(@Nullable Version target) {
         var set = DowngradeInfoSetRequest.newBuilder();
         return InternalRaftRequest.newBuilder()
                 .setDowngradeInfoSet(target == null ? set : set.setEnabled(true).setVer(target.text()));
     }
 
-    /// The cluster version that a log entry sets; null if it sets none, or only conditionally.
+    /// Returns the cluster version that a log entry sets unconditionally, or null.
     public static @Nullable Version versionSetBy(EntryPayload payload) {
         return switch (payload) {
             case EntryPayload.V2(var request)
@@ -449,39 +451,40 @@ public final class Members {
         return V2Store.request(requestId, "PUT").setPath(path).setVal(value).build();
     }
 
-    /// The conf change that adds a member.
+    /// Returns the conf change that adds a member.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static ConfChange add(long requestId, Member member) {
         var type = member.learner() ? ConfChange.Type.ADD_LEARNER : ConfChange.Type.ADD_NODE;
         return new ConfChange(requestId, type, member.id(), member.json().getBytes(StandardCharsets.UTF_8));
     }
 
-    /// The conf change that gives a member other peer URLs.
+    /// Returns the conf change that updates a member's peer URLs.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static ConfChange update(long requestId, long memberId, List<String> peerUrls) {
         var context = Member.of(memberId, peerUrls, "").json().getBytes(StandardCharsets.UTF_8);
         return new ConfChange(requestId, ConfChange.Type.UPDATE_NODE, memberId, context);
     }
 
-    /// As above, for a learner. The context carries the mark, because older etcd releases would otherwise clear it.
+    /// Like [#update], for a learner. The context includes the learner flag, because older etcd releases would
+    /// otherwise clear it.
     public static ConfChange updateLearner(long requestId, long memberId, List<String> peerUrls) {
         var context = new Member(memberId, peerUrls, "", List.of(), true).json().getBytes(StandardCharsets.UTF_8);
         return new ConfChange(requestId, ConfChange.Type.UPDATE_NODE, memberId, context);
     }
 
-    /// The conf change that makes a learner a voter.
+    /// Returns the conf change that promotes a learner to a voter.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static ConfChange promote(long requestId, long memberId) {
         var context = "{\"id\":" + Long.toUnsignedString(memberId) + ",\"peerURLs\":null,\"isPromote\":true}";
         return new ConfChange(requestId, ConfChange.Type.ADD_NODE, memberId, context.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// The conf change that removes a member for ever.
+    /// Returns the conf change that permanently removes a member.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static ConfChange remove(long requestId, long memberId) {
         return new ConfChange(requestId, ConfChange.Type.REMOVE_NODE, memberId, NO_CONTEXT);
     }

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Members, former members and cluster version at one moment. Immutable.
+/// A point-in-time view of the members, the removed members and the cluster version. Immutable.
 ///
-/// @param members by ascending unsigned id
-/// @param removed ids that can never come back
+/// @param members in ascending order of unsigned ID
+/// @param removed the IDs of removed members, which can never be reused
 /// @param version null until the first leader has decided it
 /// @param downgradeTarget null unless a downgrade is enabled
 public record Membership(
@@ -24,7 +24,7 @@ public record Membership(
         removed = Set.copyOf(removed);
     }
 
-    /// Without a downgrade.
+    /// Creates a membership with no downgrade enabled.
     public Membership(List<Member> members, Set<Long> removed, @Nullable Version version) {
         this(members, removed, version, null);
     }
@@ -41,7 +41,7 @@ public record Membership(
         return new Membership(others, othersRemoved, version, downgradeTarget);
     }
 
-    /// The raft configuration of these members.
+    /// Returns the raft configuration of these members.
     public ConfState confState() {
         return new ConfState(idsWhere(false), idsWhere(true), List.of(), List.of(), false);
     }

@@ -4,32 +4,32 @@ import dev.cetera.version.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What applying an entry did to the membership.
+/// The effect of an applied entry on the membership.
 public sealed interface MembershipChange {
-    /// For the backend; none where nothing has changed.
+    /// Returns the rows to write to the backend; empty if nothing changed.
     default List<BucketWrite> writes() {
         return List.of();
     }
 
     record Added(Member member, List<BucketWrite> writes) implements MembershipChange {}
 
-    /// A learner got its vote.
+    /// A learner was promoted to a voter.
     record Promoted(Member member, List<BucketWrite> writes) implements MembershipChange {}
 
     record Removed(long id, List<BucketWrite> writes) implements MembershipChange {}
 
-    /// Another set of peer URLs.
+    /// A member's peer URLs were updated.
     record Updated(Member member, List<BucketWrite> writes) implements MembershipChange {}
 
     /// A member published its name and client URLs.
     record Published(Member member, List<BucketWrite> writes) implements MembershipChange {}
 
-    /// A removed member published itself before it learned; nothing changed.
+    /// A member published its attributes before it learned of its removal; nothing changed.
     record PublishedByRemoved(long id) implements MembershipChange {}
 
-    /// The cluster agreed on a version.
+    /// The cluster version was set.
     ///
-    /// @param before null when the cluster had none
+    /// @param before the previous version, or null if there was none
     record VersionSet(@Nullable Version before, Version version, List<BucketWrite> writes)
             implements MembershipChange {}
 
@@ -39,6 +39,6 @@ public sealed interface MembershipChange {
     /// A downgrade was enabled or has ended.
     record DowngradeSet(List<BucketWrite> writes) implements MembershipChange {}
 
-    /// Nothing changed; raft must be told a change of nothing (node id 0).
+    /// The change was rejected. The caller must pass raft a no-op change (node ID 0).
     record Refused(MembershipRefusal why) implements MembershipChange {}
 }

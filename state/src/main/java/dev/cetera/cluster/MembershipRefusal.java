@@ -1,6 +1,6 @@
 package dev.cetera.cluster;
 
-/// Why a conf change is refused when it is applied. Every member refuses the same ones.
+/// The reason why a conf change is rejected at apply time. All members reject the same changes.
 public enum MembershipRefusal {
     ID_REMOVED,
     ID_EXISTS,

@@ -7,25 +7,25 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Lists of URLs of the form `scheme://host:port`, as flags and membership hold them.
+/// Parses lists of URLs of the form `scheme://host:port`, as used in flags and in the membership.
 ///
-/// Their text is hashed into ids and compared letter for letter, so it is brought into the form that Go
-/// prints: scheme in lower case, everything else untouched.
+/// The URLs are hashed into IDs and compared as exact strings, so they are normalized to the form that Go prints: the
+/// scheme in lowercase, everything else unchanged.
 public final class PeerUrls {
     private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
 
-    /// What Go can't read in a host, or in a user before it. A member of etcd that meets it in the log ends.
+    /// Text that Go's URL parser rejects in the host or user info. An etcd member crashes on such a URL in the log.
     private static final Pattern UNREADABLE =
             Pattern.compile("%(?!25|[89a-fA-F][0-9a-fA-F]).{0,2}|[\\x00-\\x20\"<>\\\\^`{|}\\x7f]", Pattern.DOTALL);
 
-    /// The same in a user alone: in a host they are around an IPv6 address.
+    /// Brackets are invalid only in the user info; in the host they enclose an IPv6 address.
     private static final Pattern BRACKET = Pattern.compile("[\\[\\]]");
 
     private PeerUrls() {}
 
-    /// Checked, in the common form, and sorted.
+    /// Returns the URLs validated, normalized and sorted.
     ///
-    /// @throws BadClusterException naming the first bad one
+    /// @throws BadClusterException naming the first invalid URL
     public static List<String> parse(List<String> texts) throws BadClusterException {
         if (texts.isEmpty()) {
             throw new BadClusterException("no valid URLs given");
@@ -84,7 +84,7 @@ public final class PeerUrls {
         return new BadClusterException("URL address does not have the form \"host:port\": " + text);
     }
 
-    /// `host:port`, `:port`, `host:` or `[v6]:port`; only digits make a port.
+    /// Returns whether the text is `host:port`, `:port`, `host:` or `[v6]:port`, with only digits in the port.
     private static boolean isHostAndPort(String text) {
         int colon = text.lastIndexOf(':');
         if (colon < 0 || !text.substring(colon + 1).chars().allMatch(c -> c >= '0' && c <= '9')) {
@@ -97,10 +97,9 @@ public final class PeerUrls {
         return host.chars().noneMatch(c -> c == ':' || c == '[' || c == ']');
     }
 
-    /// The part of a URL that is resolved: what stands between scheme and port, without the brackets of an
-    /// IPv6 address.
+    /// Returns the host of a URL, without the brackets of an IPv6 address.
     ///
-    /// @param url in the common form
+    /// @param url a normalized URL
     public static String host(String url) {
         var authority = url.substring(url.indexOf("//") + 2);
         authority = authority.substring(0, endOfAuthority(authority));

@@ -15,7 +15,7 @@ public final class VersionRequirements {
     /// @param hasV2Content whether the v2 store has keys, users or roles
     public static List<String> unmet(Membership now, boolean hasV2Content, Version target) {
         var unmet = new ArrayList<String>();
-        // From 3.6 on the content is no longer replicated state: a restart drops it.
+        // From 3.6 on, v2 content is no longer replicated state: a restart drops it.
         if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(now.version()) && hasV2Content) {
             unmet.add("the v2 store has keys, users or roles, which release " + target.shortText()
                     + " cannot hold; migrate or delete them with ETCDCTL_API=2 ceteractl");

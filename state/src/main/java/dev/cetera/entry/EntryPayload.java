@@ -7,13 +7,13 @@ import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.Request;
 import dev.cetera.golang.GoString;
 
-/// The data of a normal log entry, understood.
+/// The decoded data of a normal log entry.
 public sealed interface EntryPayload {
-    /// Nothing: the first entry of a leader's term.
+    /// The empty entry that starts a leader's term.
     record Empty() implements EntryPayload {}
 
     record V3(InternalRaftRequest request) implements EntryPayload {
-        /// The number under which its proposer waits for it; 0 for none.
+        /// Returns the request ID on which the proposer waits, or 0 if there is none.
         public long id() {
             return request.getID() != 0 ? request.getID() : request.getHeader().getID();
         }
@@ -21,13 +21,14 @@ public sealed interface EntryPayload {
 
     record V2(Request request) implements EntryPayload {}
 
-    /// Reads the data of an entry.
+    /// Decodes the data of an entry.
     ///
-    /// Neither kind carries a mark. Like etcd: it is a v3 request if it reads strictly as one, else a v2
-    /// request if it reads strictly as that. A v3 request's own v2 field is unwrapped, unless the request has the
-    /// equivalent v3 form too.
+    /// The data has no type tag. As in etcd, it is a v3 request if it parses strictly as one, and otherwise a v2
+    /// request if it parses strictly as that. The `v2` field of a v3 request is unwrapped, unless the request also
+    /// has the equivalent v3 form.
     ///
-    /// @throws InvalidProtocolBufferException if it is neither: the log is damaged or comes from another program
+    /// @throws InvalidProtocolBufferException if it is neither: the log is corrupt or was written by another
+    ///     program
     static EntryPayload decode(byte[] data) throws InvalidProtocolBufferException {
         if (data.length == 0) {
             return new Empty();
@@ -47,14 +48,14 @@ public sealed interface EntryPayload {
         try {
             return InternalRaftRequest.parser().parseFrom(limited(data));
         } catch (InvalidProtocolBufferException _) {
-            // Most likely a name or a password: text to us, and any bytes to Go.
+            // Most likely a name or password with invalid UTF-8, which Go accepts in a string field and Java does not.
             return GoString.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
                     .build();
         }
     }
 
-    /// Protobuf's own limit is what it lets clients nest in a request, which here is in a message itself. The data
-    /// of an entry never changes, so keys and values stay where they are.
+    /// Returns a stream with a raised recursion limit: a client's request may already use protobuf's default limit,
+    /// and the entry wraps it in another message. Entry data is immutable, so keys and values alias it.
     private static CodedInputStream limited(byte[] data) {
         var in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
         in.enableAliasing(true);

@@ -8,7 +8,7 @@ import java.util.Locale;
 public final class Operations {
     private Operations() {}
 
-    /// The request's field name in upper camel case, such as `DeleteRange`.
+    /// Returns the request's field name in upper camel case, such as `DeleteRange`.
     public static String name(InternalRaftRequestOrBuilder request) {
         // The frequent operations avoid reflection.
         if (request.hasPut()) {

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 /// Reads only tags and lengths and does not allocate. Recursion follows the nesting of the message, up to [#MAX_DEPTH].
 /// Immutable.
 final class WireValidator {
-    /// Far more nested messages than any member lets a client propose: a Go member's limit is that of
-    /// operations, two messages for each of 128 by default.
+    /// Far deeper than any member lets a client propose. etcd bounds nesting by its operation limit: 128 by
+    /// default, with two messages for each.
     static final int MAX_DEPTH = 1000;
 
-    /// What a known field must look like.
+    /// The expected encoding of a known field.
     ///
-    /// @param wireType that of one value
-    /// @param packable a list of numbers, which may also come in one piece
-    /// @param message  set for a nested message
+    /// @param wireType the wire type of a single value
+    /// @param packable whether it is a repeated numeric field, which may also be packed
+    /// @param message the validator for a nested message, or null
     private record Field(
             int wireType, boolean packable, @Nullable WireValidator message) {}
 
@@ -44,7 +44,7 @@ final class WireValidator {
             return before;
         }
         var wire = new WireValidator();
-        // Before its fields: messages nest in themselves.
+        // Register before visiting the fields, because message types can be recursive.
         known.put(type.getFullName(), wire);
         for (var field : type.getFields()) {
             var message =
@@ -64,7 +64,7 @@ final class WireValidator {
         private final byte[] data;
         private int at;
 
-        /// Value of the number read last.
+        /// The last varint read.
         private long number;
 
         Scan(byte[] data) {
@@ -110,7 +110,7 @@ final class WireValidator {
             };
         }
 
-        /// Fields up to the end of the group.
+        /// Skips the fields up to the end of the group.
         private boolean group(int end, int depth) {
             while (depth < MAX_DEPTH && tag(end)) {
                 int wireType = (int) number & 7;
@@ -128,7 +128,7 @@ final class WireValidator {
             return varint(end) && number >= 8 && number <= 0xffff_ffffL;
         }
 
-        /// A length that fits in what is left.
+        /// Reads a length and returns whether it fits in the remaining bytes.
         private boolean length(int end) {
             return varint(end) && number >= 0 && number <= end - at;
         }

@@ -4,10 +4,10 @@ import dev.cetera.api.Refusal;
 
 /// The result of a lease grant.
 public sealed interface GrantResult {
-    /// The lease exists.
+    /// The lease was granted.
     ///
-    /// @param ttlSeconds what was granted, at least the minimum
-    /// @param row        to be written to bucket `lease`
+    /// @param ttlSeconds the granted TTL, at least the minimum
+    /// @param row the row to write to the bucket `lease`
     record Granted(long id, long ttlSeconds, LeaseRow row) implements GrantResult {}
 
     record Refused(Refusal why) implements GrantResult {}

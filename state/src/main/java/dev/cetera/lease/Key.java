@@ -3,7 +3,7 @@ package dev.cetera.lease;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A key of the store, comparable by content; ordered as etcd orders keys, by unsigned bytes.
+/// A store key with value equality, ordered by unsigned bytes as in etcd.
 record Key(byte[] bytes) implements Comparable<Key> {
     @Override
     public int compareTo(Key other) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One lease. Guarded by the lock of the [Lessor] it belongs to.
 final class Lease {
-    /// Deadline of a lease that nobody counts down here.
+    /// The deadline of every lease on a member that is not the primary.
     static final long FOREVER = Long.MAX_VALUE;
 
     static final long NOT_HELD = Long.MIN_VALUE;
@@ -17,10 +17,11 @@ final class Lease {
     final long id;
     final long ttlSeconds;
 
-    /// On the primary's monotonic clock; [#FOREVER] everywhere else.
+    /// The expiry time on the primary's monotonic clock; [#FOREVER] on other members.
     long deadlineNanos = FOREVER;
 
-    /// Until then a renewal that came before the deadline may still count; [#NOT_HELD] when there is none.
+    /// Expiry is deferred until this time for a pending renewal that arrived before the deadline; [#NOT_HELD] if
+    /// there is none.
     long heldUntilNanos = NOT_HELD;
 
     /// The remaining TTL according to the last applied checkpoint; 0 for none.
@@ -29,16 +30,16 @@ final class Lease {
     /// Whether its row in the backend holds a checkpoint.
     boolean checkpointStored;
 
-    /// The primary's last round of checkpoints that included it, until a later clearing entry is applied; else 0.
+    /// The primary's last checkpoint round that included this lease; reset to 0 when a later clearing entry is applied.
     long checkpointRound;
 
-    /// Its revocation is on its way.
+    /// Whether its revocation is in flight.
     boolean ended;
 
     /// Position in [LeaseExpiryHeap], which alone writes it.
     int slot = NOT_QUEUED;
 
-    /// Null instead of empty: most leases of a big cluster hold few keys, many none.
+    /// The attached keys. Null if empty, to save memory: most leases in a large cluster have few keys or none.
     private @Nullable TreeSet<Key> keys;
 
     Lease(long id, long ttlSeconds) {
@@ -46,17 +47,17 @@ final class Lease {
         this.ttlSeconds = ttlSeconds;
     }
 
-    /// The TTL from which a new primary counts down.
+    /// Returns the TTL from which a new primary counts down.
     long startSeconds() {
         return checkpointSeconds > 0 ? Math.min(checkpointSeconds, ttlSeconds) : ttlSeconds;
     }
 
-    /// Its time is up.
+    /// Returns whether the deadline has passed.
     boolean due(long nowNanos) {
         return deadlineNanos != FOREVER && deadlineNanos <= nowNanos;
     }
 
-    /// It is to be revoked, and no renewal counts any more.
+    /// Returns whether the lease must be revoked and can no longer be renewed.
     boolean expired(long nowNanos) {
         return ended || (due(nowNanos) && heldUntilNanos <= nowNanos);
     }
@@ -74,7 +75,7 @@ final class Lease {
         }
     }
 
-    /// The first that is not before another one, null for none.
+    /// Returns the first attached key at or after `from`, or null.
     byte @Nullable [] nextKey(byte[] from) {
         var next = keys == null ? null : keys.ceiling(new Key(from));
         return next == null ? null : next.bytes();
@@ -84,7 +85,7 @@ final class Lease {
         return keys == null ? 0 : keys.size();
     }
 
-    /// Sorted; a copy.
+    /// Returns a sorted copy of the attached keys.
     List<byte[]> keys() {
         if (keys == null) {
             return List.of();

@@ -15,7 +15,8 @@ final class LeaseExpiryHeap {
     static final Comparator<Lease> EARLIEST_FIRST =
             Comparator.<Lease>comparingLong(lease -> lease.deadlineNanos).thenComparingLong(lease -> lease.id);
 
-    /// Leases looked at for each one that is asked for: renewals may hold any number of those that come first.
+    /// The leases examined per requested lease. This bounds the scan, since pending renewals may hold any number of
+    /// the earliest ones.
     static final int LOOKS_PER_LEASE = 10;
 
     private Lease[] heap = new Lease[16];
@@ -25,7 +26,7 @@ final class LeaseExpiryHeap {
         return size;
     }
 
-    /// Sets the deadline of a lease, which joins the queue if it isn't there yet.
+    /// Sets the deadline of a lease, and adds it to the heap if it is absent.
     void schedule(Lease lease, long deadlineNanos) {
         lease.deadlineNanos = deadlineNanos;
         if (lease.slot == Lease.NOT_QUEUED) {
@@ -53,8 +54,8 @@ final class LeaseExpiryHeap {
         clearAbove(size);
     }
 
-    /// Takes over leases whose deadlines are already set, sorted by [#EARLIEST_FIRST]; a sorted array is a
-    /// heap.
+    /// Replaces the contents with leases whose deadlines are set, sorted by [#EARLIEST_FIRST]. A sorted array is a
+    /// valid heap.
     void replaceAll(List<Lease> sorted) {
         clear();
         heap = sorted.toArray(new Lease[Math.max(16, sorted.size())]);
@@ -64,7 +65,7 @@ final class LeaseExpiryHeap {
         }
     }
 
-    /// Empties the queue; the leases keep their deadlines.
+    /// Empties the heap. The leases keep their deadlines.
     void clear() {
         for (int i = 0; i < size; i++) {
             heap[i].slot = Lease.NOT_QUEUED;
@@ -73,11 +74,11 @@ final class LeaseExpiryHeap {
         size = 0;
     }
 
-    /// The first `limit` expired leases, earliest deadline first. They stay queued. O(limit · log limit), however
-    /// many there are: behind too many that are held none is found until these are held no more.
+    /// Returns up to `limit` expired leases, earliest deadline first, without removing them. Takes O(limit · log
+    /// limit) regardless of the heap size, so leases behind too many held ones are not found until those holds end.
     List<Lease> expired(long nowNanos, int limit) {
         var found = new ArrayList<Lease>();
-        // Slots whose parents have been looked at: the next in order is always among them.
+        // The slots whose parents have been visited. The next lease in order is always among them.
         var frontier = new PriorityQueue<Integer>((a, b) -> EARLIEST_FIRST.compare(heap[a], heap[b]));
         addIfDue(frontier, 0, nowNanos);
         for (long looks = (long) limit * LOOKS_PER_LEASE;
@@ -136,7 +137,7 @@ final class LeaseExpiryHeap {
         lease.slot = slot;
     }
 
-    /// Lets go of what was in the array's first unused slot.
+    /// Clears the first unused slot, so that its lease can be garbage-collected.
     private void clearAbove(int used) {
         Arrays.fill(heap, used, used + 1, null);
     }

@@ -1,18 +1,19 @@
 package dev.cetera.lease;
 
-/// How a new leader spreads the ends of many leases, which it lets begin afresh all at once, and how leases are
-/// checkpointed. Immutable.
+/// Settings for lease checkpoints, and for spreading out expiries after a new leader has refreshed all leases at once.
+/// Immutable.
 ///
-/// @param spreadFrom      so many leases; with fewer than are revoked in a second there is no pile to avoid
-/// @param endingPerSecond it lets end within one second at most
+/// @param spreadFrom the number of leases from which expiries are spread; fewer than can be revoked in a second cause
+///     no pileup
+/// @param endingPerSecond the maximum number of expiries scheduled within one second
 /// @param checkpointSeconds the interval between checkpoints; shorter leases get none
 /// @param persistCheckpoints whether checkpoints are stored in the backend at every cluster version
 public record LeaseLimits(int spreadFrom, int endingPerSecond, long checkpointSeconds, boolean persistCheckpoints) {
     /// As in etcd.
     private static final long CHECKPOINT_SECONDS = 300;
 
-    /// Three quarters of what a leader revokes in a second, so that leases which end anyhow are not held up behind a
-    /// pile.
+    /// Schedules expiries at three quarters of the leader's revoke rate, so that other expiring leases are not
+    /// delayed by a pileup.
     public static final LeaseLimits DEFAULTS = new LeaseLimits(1000, 750);
 
     public LeaseLimits {
@@ -21,7 +22,7 @@ public record LeaseLimits(int spreadFrom, int endingPerSecond, long checkpointSe
         }
     }
 
-    /// With etcd's checkpoint settings.
+    /// Uses etcd's checkpoint settings.
     public LeaseLimits(int spreadFrom, int endingPerSecond) {
         this(spreadFrom, endingPerSecond, CHECKPOINT_SECONDS, false);
     }

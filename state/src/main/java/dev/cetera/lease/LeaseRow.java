@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cetera.api.leasepb.Lease;
 import java.nio.ByteBuffer;
 
-/// One row of bucket `lease`: the id as a big-endian int64, and a `leasepb.Lease`.
+/// One row of the bucket `lease`. The key is the ID as a big-endian int64, and the value is a `leasepb.Lease`.
 public record LeaseRow(byte[] key, byte[] value) {
     static LeaseRow of(long id, long ttlSeconds) {
         return of(id, ttlSeconds, 0);
@@ -15,14 +15,14 @@ public record LeaseRow(byte[] key, byte[] value) {
         return new LeaseRow(key(id), lease.build().toByteArray());
     }
 
-    /// The key under which a lease is stored.
+    /// Returns the key under which a lease is stored.
     public static byte[] key(long id) {
         return ByteBuffer.allocate(Long.BYTES).putLong(id).array();
     }
 
-    /// Reads the row back.
+    /// Decodes the row.
     ///
-    /// @throws InvalidProtocolBufferException if the value is no lease, or not the one that the key names
+    /// @throws InvalidProtocolBufferException if the value is malformed or its ID does not match the key
     Lease decode() throws InvalidProtocolBufferException {
         var lease = Lease.parseFrom(value);
         if (key.length != Long.BYTES || ByteBuffer.wrap(key).getLong() != lease.getID()) {

@@ -26,18 +26,18 @@ import org.jspecify.annotations.Nullable;
 /// Invariants: a key has at most one lease, and that lease lists the key. While the lessor is primary, every lease has
 /// a deadline and is queued; otherwise none is.
 public final class Lessor {
-    /// "No lease", in a put and as a key's attachment.
+    /// The lease ID that means "no lease", in a put and on a key.
     public static final long NONE = 0;
 
-    /// etcd's limit; more would overflow a countdown in nanoseconds.
+    /// etcd's limit. A larger TTL would overflow in nanoseconds.
     public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-    /// Most leases that one expiry check hands out: half of what a second may revoke, for a check every half
+    /// The maximum number of leases per expiry check: half the revoke rate per second, since the check runs twice a
     /// second.
     public static final int EXPIRED_PER_CHECK = 500;
 
-    /// No further lease ends while those whose revocation is on its way have more keys than this: each deletion
-    /// holds up every put and renewal behind it.
+    /// No further lease is revoked while the revocations in flight cover more keys than this, because each deletion
+    /// delays every put and renewal queued behind it.
     private static final int ENDING_KEYS = 50_000;
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -45,8 +45,8 @@ public final class Lessor {
     /// The estimated heap usage of a lease without its keys.
     public static final long LEASE_BYTES = 144;
 
-    /// An attached key's map entries, plus most of what deleting it takes: a lease that expires deletes all its keys
-    /// at once, and that cannot be refused.
+    /// The heap usage of an attached key's map entries, plus most of what deleting it needs: an expiring lease
+    /// deletes all its keys at once, and that cannot be rejected.
     private static final long ATTACHMENT_BYTES = 304;
 
     private final long minTtlSeconds;
@@ -67,35 +67,36 @@ public final class Lessor {
     /// Written under the lock, and read without it.
     private final AtomicLong bytes = new AtomicLong();
 
-    /// Counts the calls of [#checkpoints].
+    /// The number of rounds started by [#checkpoints].
     @GuardedBy("this")
     private long checkpointRound;
 
-    /// As below, with the usual limits.
+    /// Creates a lessor with the default limits.
     public Lessor(long minTtlSeconds) {
         this(minTtlSeconds, LeaseLimits.DEFAULTS);
     }
 
-    /// No leases yet, and not primary.
+    /// Creates an empty lessor that is not primary.
     ///
-    /// @param minTtlSeconds shorter leases are granted as this long; see [#minTtlSeconds]
+    /// @param minTtlSeconds shorter TTLs are raised to this; see [#minTtlSeconds]
     public Lessor(long minTtlSeconds, LeaseLimits limits) {
         this.minTtlSeconds = minTtlSeconds;
         this.limits = limits;
     }
 
-    /// The shortest lease that survives a change of leader: one and a half election timeouts, in whole ticks
-    /// rounded down, then in whole seconds rounded up.
+    /// Returns the shortest TTL that survives a leader change: one and a half election timeouts, rounded down to
+    /// whole ticks and then up to whole seconds.
     public static long minTtlSeconds(int electionTicks, long tickMillis) {
         return Math.ceilDiv(3L * electionTicks / 2 * tickMillis, 1_000L);
     }
 
-    // ---- replicated ----
+    // Replicated state
 
-    /// Makes a lease, or says why not.
+    /// Grants a lease, or returns the error.
     ///
-    /// @param id chosen by the client or, before proposing, by the proposer; any value but 0
-    /// @param ttlSeconds asked for; anything below the minimum, negative too, becomes the minimum
+    /// @param id chosen by the client or by the proposer; any value except 0
+    /// @param ttlSeconds the requested TTL; a value below the minimum, even a negative one, is raised to the
+    ///     minimum
     public synchronized GrantResult grant(long id, long ttlSeconds, long nowNanos) {
         if (id == NONE) {
             return new GrantResult.Refused(Refusal.LEASE_NOT_FOUND);
@@ -115,28 +116,29 @@ public final class Lessor {
         return new GrantResult.Granted(id, lease.ttlSeconds, LeaseRow.of(id, lease.ttlSeconds));
     }
 
-    /// First half of a revocation: the keys to delete, sorted, so that every member deletes them in the same
-    /// order; null if there is no such lease. Changes nothing: once the keys and the row are deleted,
-    /// [#forget] it.
+    /// Returns the keys to delete for a revocation, sorted so that every member deletes them in the same order;
+    /// null if the lease does not exist. Changes nothing: the caller deletes the keys and the row, and calls
+    /// [#forget].
     public synchronized @Nullable List<byte[]> revoke(long id) {
         var lease = leases.get(id);
         return lease == null ? null : lease.keys();
     }
 
-    /// What hangs on a lease, sorted; nothing for a lease that there is not.
+    /// Returns the sorted keys attached to a lease; empty if the lease does not exist.
     public List<byte[]> keys(long id) {
         var keys = revoke(id);
         return keys == null ? List.of() : keys;
     }
 
-    /// The first key on a lease that is not before another one; null when there is none, or no such lease.
+    /// Returns the first key attached to the lease that is at or after `from`; null if there is none or the lease
+    /// does not exist.
     public synchronized byte @Nullable [] nextKey(long id, byte[] from) {
         var lease = leases.get(id);
         return lease == null ? null : lease.nextKey(from);
     }
 
-    /// Second half of a revocation: the lease is gone, with whatever is still attached. Returns the key of its
-    /// row, to be deleted from bucket `lease`.
+    /// Completes a revocation by removing the lease and its remaining attachments. Returns the key of the row to
+    /// delete from the bucket `lease`.
     public synchronized byte[] forget(long id) {
         var lease = leases.remove(id);
         if (lease != null) {
@@ -155,7 +157,7 @@ public final class Lessor {
     ///
     /// @param remainingSeconds 0 clears the checkpoint
     /// @param persist whether the cluster version requires storing it
-    /// @return the lease's new row, or null if the row stays as it is
+    /// @return the lease's new row, or null if the row is unchanged
     public synchronized @Nullable LeaseRow checkpoint(long id, long remainingSeconds, boolean persist) {
         var lease = leases.get(id);
         if (lease == null) {
@@ -199,12 +201,13 @@ public final class Lessor {
         return leases.size();
     }
 
-    /// Keys that hang on any lease.
+    /// Returns the number of keys attached to any lease.
     public synchronized int attached() {
         return attachments.size();
     }
 
-    /// Hangs a key on a lease, taking it off another. False, and nothing changed, if there is no such lease.
+    /// Attaches a key to a lease, detaching it from any other. Returns false and changes nothing if the lease does
+    /// not exist.
     public synchronized boolean attach(long id, byte[] key) {
         var lease = leases.get(id);
         if (lease == null) {
@@ -221,7 +224,7 @@ public final class Lessor {
         return true;
     }
 
-    /// Takes a key off its lease, if it has one.
+    /// Detaches a key from its lease, if it has one.
     public synchronized void detach(byte[] key) {
         var wrapped = new Key(key);
         var lease = attachments.remove(wrapped);
@@ -231,22 +234,22 @@ public final class Lessor {
         }
     }
 
-    /// The lease of a key, [#NONE] if it has none.
+    /// Returns the lease of a key, or [#NONE].
     public synchronized long leaseOf(byte[] key) {
         var lease = attachments.get(new Key(key));
         return lease == null ? NONE : lease.id;
     }
 
-    /// Replaces everything by what bucket `lease` holds, as [#restore(Collection, Map)], without keys.
+    /// Like [#restore(Collection, Map)], without attached keys.
     public void restore(Collection<LeaseRow> rows) throws InvalidProtocolBufferException {
         restore(rows, Map.of());
     }
 
-    /// Replaces everything, in one step for whoever asks, by what bucket `lease` holds. Leaves the member
-    /// demoted: only the leader counts down, and it has just lost or not yet gained that rank.
+    /// Atomically replaces all leases with the rows of the bucket `lease`. Leaves the lessor demoted: only the
+    /// leader tracks expiry, and this member is no longer or not yet the leader.
     ///
-    /// @param attached keys by lease; those of a lease that is gone stay without one, as in etcd
-    /// @throws InvalidProtocolBufferException if a row is damaged; nothing is changed then
+    /// @param attached the keys by lease ID; as in etcd, keys whose lease is missing stay unattached
+    /// @throws InvalidProtocolBufferException if a row is malformed; the lessor is then unchanged
     public void restore(Collection<LeaseRow> rows, Map<Long, List<byte[]>> attached)
             throws InvalidProtocolBufferException {
         var restored = new ArrayList<Lease>(rows.size());
@@ -272,15 +275,16 @@ public final class Lessor {
         }
     }
 
-    // ---- the countdown: the primary's alone ----
+    // Expiry (primary only)
 
-    /// As [#promote(long,long,boolean)], ignoring checkpoints.
+    /// Like [#promote(long,long,boolean)], ignoring checkpoints.
     public void promote(long nowNanos, long extendNanos) {
         promote(nowNanos, extendNanos, false);
     }
 
-    /// Starts every lease afresh: its full time, plus the extension that makes up for keep-alives lost between
-    /// two leaders. Many leases at once are spread out, none of them earlier than that.
+    /// Makes this lessor the primary and refreshes every lease to its full TTL, plus an extension that compensates
+    /// for keep-alives lost during the election. If there are many leases, their deadlines are spread out, but
+    /// never moved earlier.
     ///
     /// @param fromCheckpoints whether a lease with a checkpoint starts from its remaining TTL instead
     public synchronized void promote(long nowNanos, long extendNanos, boolean fromCheckpoints) {
@@ -300,8 +304,8 @@ public final class Lessor {
         leaseExpiryHeap.replaceAll(all);
     }
 
-    /// Each lease ends at least a second after the one that is [LeaseLimits#endingPerSecond] places before it;
-    /// hence no second, wherever it begins, has more ends than that. Order is kept.
+    /// Delays each lease to at least one second after the lease [LeaseLimits#endingPerSecond] positions before it,
+    /// so that no one-second window contains more expiries than that. Preserves the order.
     private void spread(List<Lease> sorted) {
         int perSecond = limits.endingPerSecond();
         for (int i = perSecond; i < sorted.size(); i++) {
@@ -311,7 +315,7 @@ public final class Lessor {
         }
     }
 
-    /// No lease ends by this member's doing any more.
+    /// Stops tracking expiry, so that this member no longer revokes leases.
     public synchronized void demote() {
         primary = false;
         leaseExpiryHeap.clear();
@@ -322,12 +326,12 @@ public final class Lessor {
         return primary;
     }
 
-    /// A renewal has come, and it takes a while to find out whether it counts. A lease that has not come to its
-    /// deadline by now does not expire before that is known. Renewals that come later don't put it off any
-    /// further, so it outlives its time by no more than one of them may take, however often they are repeated.
+    /// Defers a lease's expiry while a renewal is being confirmed, provided that the deadline has not passed yet.
+    /// Renewals that arrive after the deadline do not extend the hold, so a lease outlives its deadline by at most
+    /// one renewal timeout, however often they are retried.
     ///
-    /// @param untilNanos when the renewal is given up
-    /// @return false when not primary
+    /// @param untilNanos when the renewal times out
+    /// @return false if not primary
     public synchronized boolean hold(long id, long nowNanos, long untilNanos) {
         var lease = leases.get(id);
         if (primary && lease != null && !lease.due(nowNanos)) {
@@ -336,10 +340,10 @@ public final class Lessor {
         return primary;
     }
 
-    /// Starts the countdown of a lease again.
+    /// Resets a lease to its full TTL.
     ///
-    /// @param untilNanos when this renewal would have been given up; what holds the lease for longer is a later
-    ///                   one, of which it is not known yet whether it counts
+    /// @param untilNanos when this renewal would have timed out; a longer hold belongs to a later renewal that is
+    ///     still unconfirmed, and is kept
     public synchronized RenewResult renew(long id, long nowNanos, long untilNanos) {
         if (!primary) {
             return new RenewResult.NotPrimary();
@@ -358,16 +362,16 @@ public final class Lessor {
         return new RenewResult.Renewed(lease.ttlSeconds);
     }
 
-    /// Leases whose revocation is to be proposed, earliest end first; they are named again until they are
-    /// revoked. Empty when not primary.
+    /// Returns the expired leases, earliest deadline first. They are returned again until they are revoked. Empty
+    /// if not primary.
     ///
-    /// @param limit at most this many; [#EXPIRED_PER_CHECK] as etcd does it
+    /// @param limit the maximum number to return; [#EXPIRED_PER_CHECK] matches etcd
     public synchronized List<Long> expiredAt(long nowNanos, int limit) {
         return ids(leaseExpiryHeap.expired(nowNanos, limit));
     }
 
-    /// As [#expiredAt], for whoever proposes it: from now on no renewal counts for them, not even one that has read
-    /// the clock before and comes only now.
+    /// Like [#expiredAt], for the caller that proposes the revocations. The returned leases can no longer be
+    /// renewed, not even by a renewal that read the clock earlier.
     public synchronized List<Long> endAt(long nowNanos, int limit) {
         var expired = leaseExpiryHeap.expired(nowNanos, limit);
         long keys = expired.stream()
@@ -391,14 +395,14 @@ public final class Lessor {
         return some.stream().map(lease -> lease.id).toList();
     }
 
-    // ---- checkpoints: the primary's alone ----
+    // Checkpoints (primary only)
 
     public long checkpointIntervalNanos() {
         return limits.checkpointSeconds() * NANOS_PER_SECOND;
     }
 
-    /// Starts a round of checkpoints: returns the remaining TTL, rounded up, of each lease for which a new primary
-    /// would count more than one interval. The caller must propose them. Empty when not primary.
+    /// Starts a round of checkpoints. Returns the remaining TTL, rounded up, of each lease that a new primary would
+    /// restart with more than one checkpoint interval. The caller must propose them. Empty if not primary.
     public synchronized List<LeaseCheckpoint> checkpoints(long nowNanos) {
         if (!primary) {
             return List.of();
@@ -418,20 +422,20 @@ public final class Lessor {
         return checkpoints;
     }
 
-    /// Whether a lease has a checkpoint, or may get one that is already proposed.
+    /// Returns whether a lease has an applied or proposed checkpoint.
     public synchronized boolean isCheckpointed(long id) {
         var lease = leases.get(id);
         return lease != null && (lease.checkpointSeconds > 0 || lease.checkpointRound > 0);
     }
 
-    /// The number of the last round of [#checkpoints].
+    /// Returns the number of the last round of [#checkpoints].
     public synchronized long checkpointRound() {
         return checkpointRound;
     }
 
-    /// Records that an entry which clears the lease's checkpoint was applied.
+    /// Records that an entry that clears the lease's checkpoint was applied.
     ///
-    /// @param round the last round that was proposed before that entry
+    /// @param round the last round proposed before that entry
     public synchronized void checkpointCleared(long id, long round) {
         var lease = leases.get(id);
         if (lease != null && lease.checkpointRound <= round) {
@@ -439,7 +443,7 @@ public final class Lessor {
         }
     }
 
-    // ---- questions ----
+    // Queries
 
     public synchronized TimeToLive timeToLive(long id, long nowNanos) {
         var lease = leases.get(id);
@@ -455,12 +459,12 @@ public final class Lessor {
         var remaining = lease.deadlineNanos == Lease.FOREVER
                 ? TimeToLive.FOREVER_SECONDS
                 : (lease.deadlineNanos - nowNanos) / NANOS_PER_SECOND;
-        // Less than nothing is left only of a lease that has ended, and one that is held has not.
+        // Only an expired lease reports a negative TTL, and a held lease has not expired.
         long left = lease.expired(nowNanos) ? remaining : Math.max(0, remaining);
         return new TimeToLive(lease.id, left, lease.ttlSeconds, keys);
     }
 
-    /// All ids: the next to end first, and by id among equals (so by id alone when not primary).
+    /// Returns all lease IDs, ordered by deadline and then by ID (so by ID alone if not primary).
     public List<Long> list() {
         record Listed(long deadlineNanos, long id) {}
         var listed = new ArrayList<Listed>();
@@ -476,7 +480,7 @@ public final class Lessor {
         return plus(plus(nowNanos, seconds * NANOS_PER_SECOND), extendNanos);
     }
 
-    /// Later by a non-negative span, at most the last moment before for ever.
+    /// Adds a non-negative duration, saturating just below [Lease#FOREVER].
     private static long plus(long nanos, long span) {
         var sum = nanos + span;
         return sum < nanos || sum == Lease.FOREVER ? Lease.FOREVER - 1 : sum;

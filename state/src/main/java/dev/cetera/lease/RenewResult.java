@@ -2,18 +2,17 @@ package dev.cetera.lease;
 
 /// The result of a lease keep-alive.
 public sealed interface RenewResult {
-    /// The countdown starts again.
+    /// The lease was renewed.
     ///
-    /// @param ttlSeconds seconds until the lease ends
+    /// @param ttlSeconds the seconds until it expires
     record Renewed(long ttlSeconds) implements RenewResult {}
 
     record NotFound() implements RenewResult {}
 
-    /// Too late, the lease only waits for its revocation to come through the log. The client's answer waits
-    /// for that as well: ask again when the lease was revoked (then [NotFound]) or the member demoted (then
-    /// [NotPrimary]).
+    /// The lease has expired and its revocation is pending. The response must wait for that too: retry once the
+    /// lease is revoked (giving [NotFound]) or the member is demoted (giving [NotPrimary]).
     record Expired() implements RenewResult {}
 
-    /// This member doesn't lead; the leader must be asked.
+    /// This member is not the primary; the request must go to the leader.
     record NotPrimary() implements RenewResult {}
 }

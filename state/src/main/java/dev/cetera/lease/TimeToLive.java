@@ -2,15 +2,15 @@ package dev.cetera.lease;
 
 import java.util.List;
 
-/// What is left of a lease.
+/// The remaining TTL of a lease.
 ///
-/// @param remainingSeconds whole seconds left, rounded towards zero: 0 when the end is past and a renewal may
-///     still count, negative when none does any more and the revocation is still on its way, −1 for a lease that
-///     doesn't exist, [#FOREVER_SECONDS] on a member that doesn't count down
-/// @param grantedSeconds   0 for a lease that doesn't exist
-/// @param keys             sorted; empty when not asked for
+/// @param remainingSeconds whole seconds, rounded toward zero: 0 if the deadline has passed but a renewal is pending,
+///     negative if the lease has expired but is not revoked yet, −1 if it does not exist, [#FOREVER_SECONDS] on a
+///     member that is not primary
+/// @param grantedSeconds 0 if the lease does not exist
+/// @param keys sorted; empty unless requested
 public record TimeToLive(long id, long remainingSeconds, long grantedSeconds, List<byte[]> keys) {
-    /// As etcd shows "no end": the largest number of nanoseconds, in seconds.
+    /// etcd's value for "never expires": the maximum duration, in seconds.
     public static final long FOREVER_SECONDS = Long.MAX_VALUE / 1_000_000_000;
 
     public TimeToLive {

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 /// visible in the store, and the client's response is sent next.
 @FunctionalInterface
 public interface ChangeListener extends Consumer<Changes> {
-    /// The store's content was replaced as a whole by a later one, which stands at `revision` and is shown
-    /// already. What changed on the way there never comes through here; it can be read from the store.
+    /// Called after the store was replaced by a later state at `revision`, which is already visible. The
+    /// intermediate changes are not delivered to this listener; they can be read from the store.
     default void restart(long revision) {}
 }

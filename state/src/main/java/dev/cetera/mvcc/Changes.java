@@ -4,5 +4,5 @@ import java.util.List;
 
 /// All changes of one revision, in order of execution.
 ///
-/// @param revision main revision of the changes; with no events, the revision that stands unchanged
+/// @param revision the main revision of the changes; the unchanged store revision if there are no events
 public record Changes(long revision, List<Event> events) {}

@@ -11,22 +11,22 @@ import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/// The physical half of a compaction: removes from the file what no read may ask for any more. Confined to one
-/// thread at a time, never the applier. Several compactions are driven one after the other, in order.
+/// A physical compaction, which deletes the records that can no longer be read from the backend. Confined to one thread
+/// at a time, never the applier. Compactions run sequentially, in order.
 ///
-/// What stays is decided by the index as it was when the compaction was accepted: of each key the newest
-/// revision that is not beyond the compacted one, unless that is a tombstone of an earlier revision. A
-/// tombstone exactly at the compacted revision stays, as from etcd 3.4.34 on: a watch may still begin there,
-/// and must be told of the deletion. Nothing is removed before the file itself says that the compaction was
-/// accepted; so a crash in between is followed by the same compaction, not by gaps.
+/// The index at the time the compaction was accepted determines what is kept: each key's newest revision at or below
+/// the compact revision, unless that is a tombstone from an earlier revision. As in etcd 3.4.34 and later, a tombstone
+/// exactly at the compact revision is kept, because a watch may still start there and must see the deletion. Nothing is
+/// deleted until the scheduled compact revision is committed to the backend, so after a crash the compaction resumes
+/// and leaves no gaps.
 public final class Compaction {
-    /// What is read of a record to find its key. Few keys are longer, and many values are.
+    /// The record prefix that is read to find its key. Few keys are longer, but many values are.
     private static final int BEGINNING_BYTES = 4096;
 
     private final Backend backend;
     private final StoreLimits limits;
     private final long revision;
-    /// Of the file that the index goes with.
+    /// The generation of the backend that the index belongs to.
     private final long generation;
     private final @Nullable CompactionHasher hasher;
     private KeyIndex.@Nullable Root root;
@@ -47,21 +47,21 @@ public final class Compaction {
         return revision;
     }
 
-    /// Records removed so far.
+    /// Returns the number of records removed so far.
     public long removed() {
         return removedRecords;
     }
 
-    /// Whether the file that it was to work on was replaced. The other file says by itself how far it is
-    /// compacted.
+    /// Returns whether the backend was replaced, which aborts this compaction. The new backend records its own
+    /// compaction progress.
     public boolean isOverthrown() {
         return backend.generation() != generation;
     }
 
-    /// Removes one batch, durably. The caller pauses between steps as it likes. A first step does nothing
-    /// while the entry that asked for the compaction has not ended.
+    /// Durably removes one batch. The caller may pause between steps. Does nothing until the entry that requested
+    /// the compaction has been applied completely.
     ///
-    /// @return true while there is more to do
+    /// @return true if there is more to do
     public boolean step() throws IOException {
         return step(limits.compactedRevisions());
     }
@@ -110,7 +110,7 @@ public final class Compaction {
             return true;
         }
         removedRecords += removed.size();
-        // Only now, so that a step which failed for lack of space can be tried again.
+        // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
         next = reached;
         if (done) {
             root = null;

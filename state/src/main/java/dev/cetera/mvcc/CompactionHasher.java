@@ -6,8 +6,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// Hashes the records that a [Compaction] scans. The result equals the [KvHash] of the compaction's revision just
-/// before the compaction was accepted, so it names the previous compaction as its compact revision. Confined to its
+/// Hashes the records that a [Compaction] scans. The result equals the [KvHash] at the compaction's revision just
+/// before the compaction was accepted, so its compact revision is that of the previous compaction. Confined to its
 /// compaction.
 final class CompactionHasher {
     private final CRC32C crc = new CRC32C();
@@ -17,7 +17,7 @@ final class CompactionHasher {
 
     private byte[] lastKey = {};
     private boolean anyLives;
-    /// Whether a record was left out that etcd hashes if its compaction keeps no record.
+    /// Whether a record was omitted that etcd would hash if its compaction kept no records.
     private boolean anyOmitted;
 
     /// @param previous the revision of the previous compaction; -1 for none
@@ -28,7 +28,7 @@ final class CompactionHasher {
         crc.update(Bucket.KEY.bytes());
     }
 
-    /// Adds a record, unless it was added before: a batch that found the disk full is scanned again.
+    /// Adds a record unless it was already added, which happens when a batch is rescanned after the disk was full.
     ///
     /// @param stays whether the compaction keeps the record
     void add(byte[] revisionKey, MemorySegment record, boolean stays) {
@@ -45,8 +45,8 @@ final class CompactionHasher {
         }
     }
 
-    /// Publishes the hash. An [ambiguous][KvHash#ambiguous] one is published only if no record was omitted, because
-    /// then every etcd release computes the same during its compaction.
+    /// Publishes the hash. An [ambiguous][KvHash#ambiguous] hash is published only if no record was omitted,
+    /// because only then does every etcd release compute the same value during its compaction.
     void finish() {
         boolean ambiguous = !anyLives && previous > 0;
         if (!ambiguous || !anyOmitted) {

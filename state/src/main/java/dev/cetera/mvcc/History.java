@@ -2,9 +2,9 @@ package dev.cetera.mvcc;
 
 import java.util.List;
 
-/// A stretch of the past, whole revisions in ascending order.
+/// A batch of past changes: whole revisions in ascending order.
 ///
-/// @param changes may lack revisions of which a compaction left nothing
-/// @param next the first revision that is not covered; `revision + 1` when nothing is left to read
-/// @param revision of the store when it was read
+/// @param changes omits revisions that a compaction removed entirely
+/// @param next the first revision that is not covered; `revision + 1` if there is nothing more to read
+/// @param revision the store revision at the time of the read
 public record History(List<Changes> changes, long next, long revision) {}

@@ -22,7 +22,7 @@ final class HistoryBuilder {
         next = revision + 1;
     }
 
-    /// Takes the change that the log is at; false, and not taken, when it begins a revision beyond the bounds.
+    /// Adds the log's current change. Returns false, without adding it, if it starts a revision beyond the limits.
     boolean add(RevisionLog log) throws IOException {
         if (log.main() != main) {
             if (!events.isEmpty() && (changes.size() + 1 >= maxRevisions || bytes >= maxBytes)) {

@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
 final class IndexCompaction {
     private final KeyIndex index;
     private long revision;
-    /// First key that was not looked at, null when all were.
+    /// The first key not yet visited, or null if the walk is complete.
     private byte @Nullable [] next;
 
     IndexCompaction(KeyIndex index) {
         this.index = index;
     }
 
-    /// Begins anew; what the walk before has not reached is reached by this one.
+    /// Restarts the walk, which also covers the keys that the previous walk had not reached.
     void begin(long compactRevision) {
         revision = compactRevision;
         next = new byte[0];
@@ -26,7 +26,7 @@ final class IndexCompaction {
         return next == null;
     }
 
-    /// Looks at up to `keys` keys, and says whether that changed the index.
+    /// Visits up to `keys` keys. Returns whether the index changed.
     boolean step(int keys) {
         if (next == null) {
             return false;

@@ -21,8 +21,8 @@ final class IndexRestorer {
     private final KeyIndex index;
     private final SortedMap<byte[], Long> leased = new TreeMap<>(Arrays::compareUnsigned);
 
-    /// @param path   for complaints
-    /// @param limits of the store that is to have it
+    /// @param path the backend's path, for error messages
+    /// @param limits the limits of the store that will use the index
     IndexRestorer(Snapshot file, Path path, StoreLimits limits) {
         this.file = file;
         this.path = path;

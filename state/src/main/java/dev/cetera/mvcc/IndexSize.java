@@ -3,7 +3,7 @@ package dev.cetera.mvcc;
 import dev.cetera.heap.HeapSize;
 import org.jspecify.annotations.Nullable;
 
-/// Estimates the heap that the parts of the [KeyIndex] require. Stateless.
+/// Estimates the heap usage of the parts of the [KeyIndex]. Stateless.
 public final class IndexSize {
     /// A key's slots in its leaf, and its share of the nodes.
     private static final long SLOT_BYTES = 24;
@@ -13,7 +13,7 @@ public final class IndexSize {
 
     private IndexSize() {}
 
-    /// Returns the most that a put of a key with this length adds.
+    /// Returns the maximum growth caused by a put of a key with this length.
     public static long ofPut(int keyLength) {
         return ofKey(keyLength) + LATER_REVISION_BYTES;
     }
@@ -31,9 +31,9 @@ public final class IndexSize {
 
     /// Returns the size of a key with its history.
     ///
-    /// A key that was deleted at exactly the compacted revision is free. Its tombstone stays until a later revision
-    /// is compacted, and a full index would refuse the write that creates one. There is only one revision of such
-    /// keys.
+    /// A key that was deleted at exactly the compact revision counts as 0. Its tombstone remains until a later
+    /// revision is compacted, and a full index would reject the write that creates such a revision. These keys all
+    /// belong to a single revision.
     static long of(byte[] key, @Nullable KeyVersion newest) {
         if (newest == null || (newest.isTombstone() && newest.older() == null)) {
             return 0;

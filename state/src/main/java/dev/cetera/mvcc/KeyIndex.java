@@ -4,24 +4,22 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Every key with its history, in key order: a copy-on-write B-tree. Confined to the applier; the [Root]s it
-/// hands out are immutable and free for every thread.
+/// The key index: a copy-on-write B-tree that maps every key to its history. Confined to the applier; the [Root]s that
+/// it returns are immutable and can be read from any thread.
 ///
-/// A node belongs to the edition in which it was made. Nodes of the current edition have been seen by nobody
-/// else and are changed in place; any other is copied first. [#root] closes an edition: what it returns never
-/// changes again.
+/// Each node records the epoch in which it was created. Nodes of the current epoch are unpublished and are modified in
+/// place; all others are copied first. [#root] starts a new epoch, so the tree that it returns never changes.
 final class KeyIndex {
     private final int fanout;
 
-    /// A node with less is joined with a neighbour if both fit in one.
+    /// A node with fewer entries than this is merged with a sibling if both fit in one node.
     private final int sparse;
 
     private long edition;
     private long bytes;
     private Node top = new Leaf(0, SortedKeys.NONE, new KeyVersion[0], 0);
 
-    /// The upper half of the node that the last step of [#compute] split, with the least key that may be in
-    /// it.
+    /// The right half of the node that the last step of [#compute] split. The next field is its separator key.
     private @Nullable Node upper;
 
     private byte[] upperFrom = {};
@@ -32,7 +30,7 @@ final class KeyIndex {
         this.sparse = fanout / 3;
     }
 
-    /// The index at this moment.
+    /// Returns an immutable snapshot of the index.
     Root root() {
         edition++;
         return new Root(top);
@@ -48,7 +46,7 @@ final class KeyIndex {
         return bytes;
     }
 
-    /// What the index holds right now; valid until the next change.
+    /// Returns the current contents without taking a snapshot. Valid until the next change.
     Root peek() {
         return new Root(top);
     }
@@ -57,8 +55,8 @@ final class KeyIndex {
         compute(key, _ -> version);
     }
 
-    /// Sets the history of a key to what `change` makes of the old one, null if there is none. A null result,
-    /// or the same, changes nothing.
+    /// Replaces the history of a key with the result of `change`, which receives the old history or null. Returning
+    /// null or the old history changes nothing.
     void compute(byte[] key, UnaryOperator<@Nullable KeyVersion> change) {
         top = compute(top, key, change, true);
         if (upper != null) {
@@ -68,7 +66,7 @@ final class KeyIndex {
         }
     }
 
-    /// Forgets a key.
+    /// Removes a key and its history.
     void remove(byte[] key) {
         top = remove(top, key);
         while (top instanceof Branch branch && branch.children.length <= 1) {
@@ -118,7 +116,8 @@ final class KeyIndex {
         own.keys = own.keys.with(at, key);
         own.versions = inserted(own.versions, at, after);
         if (own.size() > fanout) {
-            // Keys that come in order would leave every leaf half empty; at the right edge the old one stays full.
+            // Sequential inserts would leave every leaf half empty, so a split at the right edge keeps the old leaf
+            // full.
             var half = last && at == fanout ? fanout : own.size() / 2;
             var right = new Leaf(edition, own.keys.between(half, own.size()), from(own.versions, half), 0);
             for (var version : right.versions) {
@@ -258,13 +257,13 @@ final class KeyIndex {
         return both;
     }
 
-    /// Sees keys in order; false ends the walk.
+    /// Visits keys in order. Returning false ends the walk.
     @FunctionalInterface
     interface Visitor {
         boolean visit(byte[] key, KeyVersion newest);
     }
 
-    /// The index at one moment. Immutable.
+    /// A point-in-time snapshot of the index. Immutable.
     static final class Root {
         private final Node top;
 
@@ -277,23 +276,24 @@ final class KeyIndex {
             return find(top, key);
         }
 
-        /// Walks the keys from `first` up to but without `end`, without bound when that is null.
+        /// Walks the keys in `[first, end)`. A null `end` means no upper bound.
         void walk(byte[] first, byte @Nullable [] end, Visitor visitor) {
             walk(top, first, end, 0, visitor);
         }
 
-        /// As above, but passes over nodes in which no key lives: however many were deleted before the first that
-        /// lives, it is found at once. Some that were deleted are seen all the same.
+        /// Like `walk`, but skips nodes without live keys, so the first live key is found quickly however many
+        /// deleted keys precede it. Some deleted keys are still visited.
         void walkLive(byte[] first, byte @Nullable [] end, Visitor visitor) {
             walk(top, first, end, 1, visitor);
         }
 
-        /// Keys of a range whose newest revision is not a tombstone; costs no more than finding its two ends.
+        /// Counts the keys in a range whose newest revision is not a tombstone, in O(log n).
         long countLive(byte[] first, byte @Nullable [] end) {
             return end != null && Arrays.compareUnsigned(first, end) >= 0 ? 0 : count(top, first, end);
         }
 
-        /// @param fewest living keys of a node that is looked at
+        /// Walks a subtree, skipping nodes with fewer live keys than the given minimum. Returns false if the
+        /// walk has ended.
         private static boolean walk(
                 Node node, byte @Nullable [] first, byte @Nullable [] end, int fewest, Visitor visitor) {
             if (node.live < fewest) {
@@ -346,7 +346,7 @@ final class KeyIndex {
 
     private abstract static sealed class Node permits Leaf, Branch {
         final long edition;
-        /// Keys below this node whose newest revision is not a tombstone.
+        /// The number of keys in this subtree whose newest revision is not a tombstone.
         int live;
 
         Node(long edition, int live) {
@@ -367,7 +367,7 @@ final class KeyIndex {
             this.versions = versions;
         }
 
-        /// Of the first key that is not below the given one.
+        /// Returns the position of the first key at or after `key`.
         int position(byte[] key) {
             var i = keys.search(key);
             return i < 0 ? ~i : i;
@@ -380,7 +380,8 @@ final class KeyIndex {
     }
 
     private static final class Branch extends Node {
-        /// Number i of them is above all keys of child i and not above any of child i + 1.
+        /// The separators. Separator i is greater than all keys of child i, and at most the smallest key of
+        /// child i + 1.
         SortedKeys from;
 
         Node[] children;

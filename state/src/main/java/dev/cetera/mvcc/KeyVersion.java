@@ -14,10 +14,10 @@ sealed class KeyVersion permits KeyVersion.Later {
     private static final int LEASED = 2;
 
     final long main;
-    /// Sub revision, shifted past the two flags.
+    /// The sub revision, shifted left past the two flags.
     private final int bits;
 
-    /// Of its key-value as it is stored, so that the length of a list is known without reading it; 0 for a tombstone.
+    /// The size of the stored key-value, so that a response can be sized without reading it; 0 for a tombstone.
     final int bytes;
 
     private KeyVersion(long main, long sub, int flags, int bytes) {
@@ -29,7 +29,7 @@ sealed class KeyVersion permits KeyVersion.Later {
         this.bytes = bytes;
     }
 
-    /// @param older the newest revision before, null when none is known
+    /// @param older the previous revision of the key, or null if none is known
     static KeyVersion put(
             long main,
             long sub,
@@ -64,7 +64,7 @@ sealed class KeyVersion permits KeyVersion.Later {
         return main;
     }
 
-    /// Puts since the key came to life, this one included.
+    /// Returns the number of puts since the key was created, including this one.
     long version() {
         return 1;
     }
@@ -74,17 +74,17 @@ sealed class KeyVersion permits KeyVersion.Later {
         return null;
     }
 
-    /// A revision further back than [#older], or as far; itself for the oldest.
+    /// Returns the skip pointer: a revision at least as old as [#older], or this one if it is the oldest.
     KeyVersion jump() {
         return this;
     }
 
-    /// Number of older revisions.
+    /// Returns the number of older revisions.
     int depth() {
         return 0;
     }
 
-    /// The newest revision that is not beyond `revision`, null when all are.
+    /// Returns the newest revision at or before `revision`, or null.
     final @Nullable KeyVersion asOf(long revision) {
         KeyVersion at = this;
         while (at != null && at.main > revision) {
@@ -94,7 +94,7 @@ sealed class KeyVersion permits KeyVersion.Later {
         return at;
     }
 
-    /// The oldest revision that is not before `revision`, null when all are.
+    /// Returns the oldest revision at or after `revision`, or null.
     final @Nullable KeyVersion since(long revision) {
         KeyVersion found = null;
         KeyVersion next = this;
@@ -106,8 +106,8 @@ sealed class KeyVersion permits KeyVersion.Later {
         return found;
     }
 
-    /// What is left of this history after a compaction; itself when that changes nothing, null when the key is
-    /// gone. A tombstone at the compacted revision itself stays.
+    /// Returns the history that remains after a compaction: this one if unchanged, or null if the key is removed. A
+    /// tombstone exactly at the compact revision is kept.
     final @Nullable KeyVersion compacted(long revision) {
         var oldest = asOf(revision);
         if (oldest == null) {
@@ -120,7 +120,7 @@ sealed class KeyVersion permits KeyVersion.Later {
         if (gone && oldest == this) {
             return null;
         }
-        // Newest first, down to the oldest that stays.
+        // The retained revisions, newest first.
         var staying = new KeyVersion[depth() - oldest.depth() + (gone ? 0 : 1)];
         KeyVersion at = this;
         for (var i = 0; i < staying.length && at != null; i++, at = at.older()) {
@@ -139,7 +139,7 @@ sealed class KeyVersion permits KeyVersion.Later {
                 : put(main, sub(), createRevision(), version(), isLeased(), bytes, newOlder);
     }
 
-    /// A revision that is not the only one of its key, or not the first of its life, or a tombstone.
+    /// A revision that has an older one, is not the key's first version, or is a tombstone.
     static final class Later extends KeyVersion {
         private final long createRevision;
         private final long version;

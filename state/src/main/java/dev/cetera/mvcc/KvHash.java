@@ -4,24 +4,24 @@ import dev.cetera.schema.Bucket;
 import java.io.IOException;
 import java.util.zip.CRC32C;
 
-/// etcd's `HashKV`: the same on every member with the same history and compaction.
+/// etcd's `HashKV`, which is equal on all members with the same history and compact revision.
 ///
 /// @param hash CRC-32C, as an unsigned 32-bit number
-/// @param revision up to which it goes
-/// @param compactRevision -1 when nothing was ever compacted
-/// @param ambiguous whether the store is compacted and no key lives at `revision`. etcd's hash then depends on how far
-///     its compaction has got, and differs from the one that it computes during the next compaction.
+/// @param revision the last revision that is hashed
+/// @param compactRevision -1 if the store was never compacted
+/// @param ambiguous whether the store is compacted and has no live key at `revision`. etcd's hash then depends on the
+///     progress of its compaction, and differs from the one that it computes during the next compaction.
 public record KvHash(int hash, long revision, long compactRevision, boolean ambiguous) {
-    /// A hash that is not ambiguous.
+    /// Creates an unambiguous hash.
     public KvHash(int hash, long revision, long compactRevision) {
         this(hash, revision, compactRevision, false);
     }
 
-    /// Hashes a log from its beginning. What the compaction removes, or will when it gets there, does not
-    /// count: of revisions not beyond the compacted one only the newest of each key as of `revision`, and no
-    /// tombstone. When no key lives at `revision` etcd skips nothing of what it finds in its file: what the
-    /// compaction has left there, so for us too, who may still have the rest in memory, it is what lived at
-    /// the compaction.
+    /// Hashes a revision log from its start. Records that the compaction has removed or will remove are skipped: at
+    /// or below the compact revision, only each key's newest revision as of `revision` counts, and no tombstone
+    /// does. If no key is live at `revision`, etcd hashes everything that the compaction left in its backend. To
+    /// match it while compacted records may still be present, this method then hashes the keys that were live at
+    /// the compact revision.
     static KvHash over(RevisionLog log, View view, long revision) throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
@@ -29,7 +29,7 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
         var seenFrom = anyLives ? revision : view.compactRevision();
         while (log.next() && log.main() <= revision) {
             if (log.isTombstone() && log.main() == view.compactRevision()) {
-                continue; // releases before 3.4.34 remove it from their files
+                continue; // releases before 3.4.34 remove it from their backends
             }
             var stored = log.stored();
             if (log.main() <= view.compactRevision()) {

@@ -28,15 +28,15 @@ public final class LoadedIndex {
         this.leases = leases;
     }
 
-    /// Reads the whole bucket, once.
+    /// Builds the index in one scan of the bucket `key`.
     ///
-    /// @param path   for complaints
-    /// @param limits of the store that is to have it
+    /// @param path the backend's path, for error messages
+    /// @param limits the limits of the store that will use the index
     public static LoadedIndex of(Snapshot file, Path path, StoreLimits limits) throws IOException {
         return new IndexRestorer(file, path, limits).read();
     }
 
-    /// Lease id to the keys attached to it, in key order.
+    /// Returns the attached keys by lease ID, in key order.
     public SortedMap<Long, List<byte[]>> leases() {
         return leases;
     }
@@ -49,12 +49,13 @@ public final class LoadedIndex {
         return revision;
     }
 
-    /// -1 when there was none.
+    /// Returns the revision of the last finished compaction, or -1.
     long finishedCompaction() {
         return finishedCompaction;
     }
 
-    /// Above [#finishedCompaction] when it was accepted and not done; -1 when there was none.
+    /// Returns the revision of the last scheduled compaction, or -1. It exceeds [#finishedCompaction] if that
+    /// compaction has not finished.
     long scheduledCompaction() {
         return scheduledCompaction;
     }

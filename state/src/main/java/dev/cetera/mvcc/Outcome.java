@@ -2,13 +2,13 @@ package dev.cetera.mvcc;
 
 import dev.cetera.api.Refusal;
 
-/// What comes of an entry that is applied, or of a question about a revision. Every member must reach the same one,
-/// so a refusal is data, not a throw.
+/// The result of applying an entry or of reading at a revision. Every member must reach the same result, so an error is
+/// a value rather than an exception.
 public sealed interface Outcome<T> {
     record Done<T>(T value) implements Outcome<T> {}
 
-    /// There is none.
+    /// The operation was rejected.
     ///
-    /// @param why of a revision [Refusal#COMPACTED] or [Refusal#FUTURE_REVISION]
+    /// @param why the error; [Refusal#COMPACTED] or [Refusal#FUTURE_REVISION] for an unreadable revision
     record Refused<T>(Refusal why) implements Outcome<T> {}
 }

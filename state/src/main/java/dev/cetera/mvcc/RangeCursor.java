@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: any thread may close the cursor, without waiting for a read in progress. Chunks are read sequentially,
 /// on any thread.
 public final class RangeCursor implements Closeable {
-    /// What becomes of a key-value in the answer.
+    /// Filters or trims each key-value for the response.
     @FunctionalInterface
     public interface Shape {
         Shape AS_STORED = kv -> kv;
 
-        /// Null leaves it out.
+        /// Returns the key-value to include, or null to omit it.
         @Nullable
         KeyValue of(KeyValue stored);
     }
@@ -49,25 +49,25 @@ public final class RangeCursor implements Closeable {
     private final long inRange;
     private final Summary summary;
 
-    // ---- whoever reads a piece has these to itself; the lock before and behind it hands them on ----
+    // State confined to the thread that reads a chunk; the lock taken before and after each chunk publishes it
     private final Queue<KeyVersion> ahead = new ArrayDeque<>();
 
-    /// From which key on the index is still to be walked, null for nothing.
+    /// The key at which the index walk resumes, or null if it is complete.
     private byte @Nullable [] next;
 
-    /// Not handed out yet.
+    /// The number of key-values not yet returned.
     private long left;
 
     private @Nullable Snapshot file;
 
-    /// In that file. Keys that are neighbours were often written one after the other.
+    /// A cursor in the backend snapshot. It is reused because adjacent keys were often written consecutively.
     private @Nullable Cursor records;
 
-    /// A piece is being read, and needs the file until its end.
+    /// Whether a chunk is being read, which needs the backend snapshot until it ends.
     @GuardedBy("this")
     private boolean reading;
 
-    /// Set under the lock; who reads a piece looks at it without.
+    /// Written under the lock; the thread that reads a chunk checks it without the lock.
     private volatile boolean closed;
 
     private RangeCursor(Store store, View view, RangeQuery query, long at, Shape shape, long keep)
@@ -92,7 +92,7 @@ public final class RangeCursor implements Closeable {
         }
     }
 
-    /// What is as it is stored, the index can measure.
+    /// Computes the summary from the index alone, which suffices for unmodified key-values.
     private Summary surveyIndex(long most, long keep) throws IOException, GoneException {
         long taken = 0;
         long sum = 0;
@@ -105,7 +105,7 @@ public final class RangeCursor implements Closeable {
             }
         }
         if (sum > keep) {
-            // A compaction says that it is there before it removes anything.
+            // A compaction is published in a view before it removes any record.
             if (isGoneFrom(file())) {
                 close();
                 throw new GoneException();
@@ -136,9 +136,9 @@ public final class RangeCursor implements Closeable {
         return new Summary(taken, sum, kv != null, sum <= keep ? kept : null);
     }
 
-    /// Refused as [View#range] is.
+    /// Opens a cursor. Fails with the same errors as [View#range].
     ///
-    /// @param keep as of [#whole]
+    /// @param keep the size up to which the result is read at once; see [#whole]
     static Outcome<RangeCursor> of(Store store, View view, RangeQuery query, Shape shape, long keep)
             throws IOException {
         long at = query.revision() <= 0 ? view.revision() : query.revision();
@@ -153,39 +153,39 @@ public final class RangeCursor implements Closeable {
         }
     }
 
-    /// Of the store when this moment was taken.
+    /// Returns the store revision of the cursor's view.
     public long revision() {
         return view.revision();
     }
 
-    /// Keys in the range, whatever shape and limit make of them.
+    /// Returns the number of keys in the range, before filters and limit.
     public long count() {
         return inRange;
     }
 
-    /// Whether the limit has cut something off.
+    /// Returns whether the limit truncated the result.
     public boolean more() {
         return summary.more();
     }
 
-    /// Key-values in all.
+    /// Returns the total number of key-values in the result.
     public long number() {
         return summary.number();
     }
 
-    /// The sum of [KeyValue#listedBytes] over all that is to come.
+    /// Returns the sum of [KeyValue#listedBytes] over the result.
     public long bytes() {
         return summary.bytes();
     }
 
-    /// All of it, when that comes to no more bytes than were to be kept, else null. Then there is nothing to
-    /// be read, and nothing to be closed.
+    /// Returns the complete result if its size is within `keep`, otherwise null. If it is not null, the cursor is
+    /// already closed.
     public @Nullable List<KeyValue> whole() {
         return summary.whole();
     }
 
-    /// The next ones: as many as it takes to come to a number of bytes, one at least. Empty after the last
-    /// one, and once this is closed: nobody gets half a piece.
+    /// Returns the next chunk: at least one key-value, and as many as it takes to reach `most` bytes. Returns an
+    /// empty list after the last chunk and once the cursor is closed, never a partial chunk.
     public List<KeyValue> next(long most) throws IOException {
         synchronized (this) {
             if (closed) {
@@ -218,7 +218,7 @@ public final class RangeCursor implements Closeable {
         return piece;
     }
 
-    /// Null once this is closed.
+    /// Returns the next key-value of the result, which must exist. Returns null once the cursor is closed.
     private @Nullable KeyValue again() throws IOException {
         try {
             var kv = shaped();
@@ -231,7 +231,7 @@ public final class RangeCursor implements Closeable {
         throw new IllegalStateException("data is missing from a store view");
     }
 
-    /// The next one that the shape lets through, null at the end and once this is closed.
+    /// Returns the next key-value that passes the shape; null at the end and once the cursor is closed.
     private @Nullable KeyValue shaped() throws IOException, GoneException {
         for (var version = following(); version != null; version = following()) {
             var kv = shape.of(read(version));
@@ -297,12 +297,13 @@ public final class RangeCursor implements Closeable {
         return open;
     }
 
-    /// Whether a snapshot that is open by now may lack something of this moment.
+    /// Returns whether an already open backend snapshot may lack records of the cursor's revision.
     private boolean isGoneFrom(Snapshot open) {
         return !view.isOf(open) || at < store.view().compactRevision();
     }
 
-    /// Lets go of the file; where a piece is being read, its reader does so. What has not been read is lost.
+    /// Releases the backend snapshot, or leaves that to the reader if a chunk is being read. Unread key-values are
+    /// discarded.
     @Override
     public synchronized void close() {
         closed = true;
@@ -317,7 +318,7 @@ public final class RangeCursor implements Closeable {
         }
     }
 
-    /// A compaction or another file came between the view and the snapshot.
+    /// Thrown if a compaction or a backend replacement happened between taking the view and opening the snapshot.
     private static final class GoneException extends Exception {
         private static final long serialVersionUID = 1;
 

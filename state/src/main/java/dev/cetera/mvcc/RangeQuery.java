@@ -3,16 +3,16 @@ package dev.cetera.mvcc;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Which keys, as of when, how many.
+/// A query for a key range at a revision, with a limit.
 ///
-/// @param end empty for the one key, a single zero byte for all keys from `key` on, else the first key beyond
-/// @param revision 0 or less for the newest
-/// @param limit most key-values to return; 0 or less for all
+/// @param end empty for a single key, a single zero byte for all keys from `key` on, otherwise the exclusive end
+/// @param revision 0 or less for the latest
+/// @param limit the maximum number of key-values to return; 0 or less for all
 public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Projection want) {
     /// What a query returns in addition to the key count.
     public enum Projection {
         KEY_VALUES,
-        /// Key-values with revisions and version alone, which memory always has.
+        /// Key-values with only their revisions and version, which the index holds in memory.
         NUMBERS,
         COUNT
     }
@@ -47,7 +47,7 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Proj
         return end.length == 0;
     }
 
-    /// The first key beyond the range, null when it has no end.
+    /// Returns the exclusive end of the range, or null if it is unbounded.
     byte @Nullable [] exclusiveEnd() {
         return exclusiveEnd(key, end);
     }

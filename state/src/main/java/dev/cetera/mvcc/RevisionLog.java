@@ -9,12 +9,12 @@ import java.io.Closeable;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Walks all changes up to a view's revision in order: first the file, as far as the view's tail does not
-/// reach back, then the tail. Confined.
+/// Iterates over all changes up to a view's revision, in order: first those in the backend that precede the view's
+/// tail, then the tail. Not thread-safe.
 ///
-/// The snapshot of the file is opened after the view was taken, so the two meet without a gap. Of what is
-/// older than a compaction accepted since the view, parts may be missing; who cares compares the store's
-/// compact revision after the log is open.
+/// The backend snapshot is opened after the view was taken, so there is no gap between the two. A compaction accepted
+/// after the view may have removed older changes; callers that care must check the store's compact revision after
+/// opening the log.
 final class RevisionLog implements Closeable {
     private final View view;
     private final Snapshot file;
@@ -23,7 +23,7 @@ final class RevisionLog implements Closeable {
     private boolean started;
     private int nextInTail;
     private byte[] key = {};
-    /// Null while the change is one of the file's and nobody has asked.
+    /// The current change if it comes from the tail; null if it comes from the backend.
     private @Nullable KeyValue told;
 
     RevisionLog(View view, Store store, long fromRevision) throws IOException {
@@ -35,12 +35,12 @@ final class RevisionLog implements Closeable {
         cursor = first < view.tail().firstMain() ? file.cursor(Bucket.KEY) : null;
     }
 
-    /// False when the file has been replaced since the view was taken; then this log makes no sense.
+    /// Returns false if the backend was replaced after the view was taken, in which case this log is invalid.
     boolean isOf(View which) {
         return which.isOf(file);
     }
 
-    /// Moves to the next change; false when there is none up to the view's revision.
+    /// Advances to the next change. Returns false if there is none up to the view's revision.
     boolean next() throws IOException {
         if (cursor != null) {
             var more = started ? cursor.next() : cursor.seek(from);
@@ -76,12 +76,12 @@ final class RevisionLog implements Closeable {
         return Revision.isTombstone(key);
     }
 
-    /// As in the file.
+    /// Returns the current change's key in the bucket `key`.
     byte[] revisionKey() {
         return key;
     }
 
-    /// As in the file.
+    /// Returns the current change as stored in the backend.
     KeyValue stored() throws IOException {
         if (cursor != null) {
             return KeyValue.of(cursor.value());
@@ -90,7 +90,7 @@ final class RevisionLog implements Closeable {
         return isTombstone() ? KeyValue.tombstone(kv.key()) : kv;
     }
 
-    /// As a watcher is told.
+    /// Returns the current change as sent in a watch event.
     KeyValue told() throws IOException {
         if (cursor == null) {
             return inTail();

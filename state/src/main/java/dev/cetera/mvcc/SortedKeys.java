@@ -5,13 +5,15 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// The keys of one node of the [KeyIndex], in order. Immutable, so copies of a node share them.
+/// The sorted keys of one node of the [KeyIndex]. Immutable, so copies of a node share them.
 ///
-/// A search that looked at the keys themselves would wait for memory at each of its steps. So the eight bytes
-/// that follow what all of them begin with stand side by side as numbers, and mostly these alone decide:
+/// A binary search over the keys themselves would cause a cache miss at each step. The eight bytes after the common
+/// prefix of each key are therefore stored contiguously as numbers, which decide most comparisons:
 ///
-///     /registry/pods/a, /registry/pods/b, /registry/secrets/c    begins: 10 bytes
-///     "pods/a\0\0",     "pods/b\0\0",     "secrets/"             heads
+/// ```
+/// /registry/pods/a, /registry/pods/b, /registry/secrets/c    common prefix: 10 bytes
+/// "pods/a\0\0",     "pods/b\0\0",     "secrets/"             heads
+/// ```
 final class SortedKeys {
     static final SortedKeys NONE = new SortedKeys(new byte[][] {});
 
@@ -19,9 +21,9 @@ final class SortedKeys {
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final byte[][] keys;
-    /// Length of what all keys begin with.
+    /// The length of the prefix that all keys share.
     private final int common;
-    /// Of each key the bytes behind that, filled up with zeros; they rise as unsigned numbers.
+    /// The eight bytes after the common prefix of each key, padded with zeros. They ascend as unsigned numbers.
     private final long[] heads;
 
     private SortedKeys(byte[][] keys) {
@@ -50,7 +52,7 @@ final class SortedKeys {
         return keys[i];
     }
 
-    /// As [Arrays#binarySearch]: the position, or the complement of where it would be.
+    /// Like [Arrays#binarySearch]: returns the position, or the complement of the insertion point.
     int search(byte[] key) {
         var head = head(key, common);
         var low = 0;
@@ -70,19 +72,19 @@ final class SortedKeys {
                 high = middle - 1;
             }
         }
-        // The heads tell where it would be only if it begins as the others do.
+        // The heads give the insertion point only if the key has the common prefix.
         var before = common == 0 ? 0 : orderOfBeginning(key);
         return before == 0 ? ~low : before < 0 ? ~0 : ~keys.length;
     }
 
-    /// Negative for a key before all that begin as these do, positive for one behind them.
+    /// Compares a key with the common prefix: negative if it sorts before all keys with that prefix, positive if after.
     private int orderOfBeginning(byte[] key) {
         return Arrays.compareUnsigned(key, 0, Math.min(common, key.length), keys[0], 0, common);
     }
 
-    /// With one more.
+    /// Returns a copy with one key inserted.
     ///
-    /// @param at where [#search] says that it would be
+    /// @param at the insertion point, from [#search]
     SortedKeys with(int at, byte[] key) {
         var more = inserted(keys, at, key);
         var same = at > 0 && at < keys.length ? common : commonLength(more);
@@ -101,12 +103,12 @@ final class SortedKeys {
         return new SortedKeys(fewer);
     }
 
-    /// Those from position `first` up to but without `end`.
+    /// Returns the keys at the positions `[first, end)`.
     SortedKeys between(int first, int end) {
         return new SortedKeys(Arrays.copyOfRange(keys, first, end));
     }
 
-    /// With others behind them.
+    /// Returns these keys followed by `greater`.
     SortedKeys and(SortedKeys greater) {
         var both = Arrays.copyOf(keys, keys.length + greater.keys.length);
         System.arraycopy(greater.keys, 0, both, keys.length, greater.keys.length);
@@ -120,7 +122,7 @@ final class SortedKeys {
         return grown;
     }
 
-    /// What the first and the last have in common, all between them have too.
+    /// Returns the length of the common prefix. The keys are sorted, so the first and the last determine it.
     private static int commonLength(byte[][] keys) {
         if (keys.length == 0) {
             return 0;

@@ -13,15 +13,17 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// Every key with its history. One applier changes it; any number of readers each see one moment.
+/// The MVCC store: every key with its history. One applier writes to it, and any number of readers each see a
+/// point-in-time view.
 ///
-/// Shared through one volatile field, [#view]: the applier, its only writer, replaces it when a transaction
-/// has ended, a compaction is accepted or memory is tidied. All else is confined to the applier.
+/// State is published through the volatile field [#view]. The applier, its only writer, replaces it when a transaction
+/// ends, a compaction is accepted or memory is reclaimed. Everything else is confined to the applier.
 public final class Store {
-    /// A store as the file had it.
+    /// A store restored from the backend.
     ///
-    /// @param leases lease id to the keys attached to it, in key order
-    /// @param unfinished a compaction that was accepted but not done when the member stopped; to be driven on
+    /// @param leases the attached keys by lease ID, in key order
+    /// @param unfinished a compaction that had not finished when the member stopped, which the caller must resume;
+    ///     or null
     public record Restored(
             Store store,
             SortedMap<Long, List<byte[]>> leases,
@@ -30,7 +32,7 @@ public final class Store {
     private final Backend backend;
     private final StoreLimits limits;
 
-    // ---- applier only ----
+    // State confined to the applier
     private KeyIndex index;
     private Tail tail = new Tail();
     private IndexCompaction indexCompaction;
@@ -39,7 +41,7 @@ public final class Store {
     private volatile long indexBytes;
     private volatile CompactionHashes compactionHashes = new CompactionHashes();
 
-    @SuppressWarnings("this-escape") // the view only keeps the reference
+    @SuppressWarnings("this-escape") // the view only stores the reference
     Store(Backend backend, StoreLimits limits, KeyIndex index, long revision, long compactRevision) {
         this.backend = backend;
         this.limits = limits;
@@ -49,12 +51,12 @@ public final class Store {
         view = new View(this, index.root(), tail.slice(), revision, compactRevision);
     }
 
-    /// As [#restore(Backend,StoreLimits)], with the usual ones.
+    /// Like [#restore(Backend,StoreLimits)], with the default limits.
     public static Restored restore(Backend backend) throws IOException {
         return restore(backend, StoreLimits.DEFAULTS);
     }
 
-    /// The store that the file holds. For an empty one: revision 1, nothing compacted.
+    /// Restores the store from the backend. An empty backend gives revision 1 with nothing compacted.
     public static Restored restore(Backend backend, StoreLimits limits) throws IOException {
         LoadedIndex loadedIndex;
         try (var file = backend.snapshot()) {
@@ -71,23 +73,23 @@ public final class Store {
                 : null;
     }
 
-    // ---- applier only ----
+    // Methods confined to the applier
 
     public WriteTxn begin() {
         return new WriteTxn(this, view.revision());
     }
 
-    /// Accepts a compaction: from here on reads before `revision` are refused. Its mark is a change of the
-    /// current entry.
+    /// Accepts a compaction, after which reads before `revision` are rejected. The scheduled compact revision is
+    /// written as part of the current entry.
     ///
-    /// @return what has to be driven, on another thread, to free the space; or the refusal
+    /// @return the physical compaction, which the caller must run on another thread to free the space; or the error
     public Outcome<Compaction> compact(long revision) {
         return compact(revision, false);
     }
 
-    /// As above.
+    /// Like [#compact(long)], optionally computing a hash.
     ///
-    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it is done
+    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes
     public Outcome<Compaction> compact(long revision, boolean hashed) {
         if (revision <= view.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
@@ -100,23 +102,24 @@ public final class Store {
                 revision, hashed ? new CompactionHasher(revision, view.compactRevision(), compactionHashes) : null));
     }
 
-    /// Goes over to other contents, those of the file that takes the backend's place at this moment (see
-    /// [Backend#replaceBy]). Views taken before notice it when they want to read that file.
+    /// Switches to the index of the file that is replacing the backend (see [Backend#replaceBy]). Older views
+    /// detect the replacement when they read from the backend.
     ///
-    /// @return a compaction that is to be driven on
+    /// @return a compaction that the caller must resume, or null
     public @Nullable Compaction replaceBy(LoadedIndex loadedIndex) {
         compactionHashes = new CompactionHashes();
         index = loadedIndex.index();
         indexBytes = index.bytes();
         tail = new Tail();
         indexCompaction = new IndexCompaction(index);
-        // What a compaction has begun to take away may be missing already: nobody may see the index without that mark.
+        // An unfinished compaction may already have removed records, so the index must never be visible without its
+        // compact revision.
         var compacted = Math.max(loadedIndex.finishedCompaction(), loadedIndex.scheduledCompaction());
         view = new View(this, index.root(), tail.slice(), loadedIndex.revision(), compacted);
         return unfinished(loadedIndex);
     }
 
-    /// For a resumed compaction, which has no hash: it may already have removed records.
+    /// Accepts a resumed compaction. It computes no hash, because it may already have removed records.
     Compaction accept(long revision) {
         return accept(revision, null);
     }
@@ -128,10 +131,10 @@ public final class Store {
         return new Compaction(backend, limits, revision, root, hasher);
     }
 
-    /// Frees memory that compactions and commits have left behind, looking at no more than `keys` keys.
-    /// Changing transactions do a little of it by themselves; this is for when the applier is idle.
+    /// Frees memory made obsolete by compactions and commits, visiting at most `keys` keys. Each write transaction
+    /// does a little of this work; call this method when the applier is idle.
     ///
-    /// @return true while there is more to do
+    /// @return true if there is more to do
     public boolean tidy(int keys) {
         var changed = tail.trim(backend.committedRevision());
         changed |= indexCompaction.step(keys);
@@ -141,7 +144,7 @@ public final class Store {
         return !indexCompaction.isDone();
     }
 
-    /// The store as this transaction sees it; valid until its next change.
+    /// Returns the store as the current transaction sees it. Valid until the transaction's next change.
     View peek(long revision) {
         return new View(this, index.peek(), tail.slice(), revision, view.compactRevision());
     }
@@ -150,8 +153,10 @@ public final class Store {
         return index;
     }
 
-    /// @param stored what the file will hold
-    /// @param told what a watcher will see; the same bytes unless it is a tombstone
+    /// Records one change in the backend, the tail and the index.
+    ///
+    /// @param stored the backend record
+    /// @param told the key-value for watch events, which differs from `stored` only for a tombstone
     void add(byte[] key, KeyVersion version, KeyValue stored, KeyValue told) {
         var revisionKey = version.isTombstone()
                 ? Revision.tombstoneKey(version.main, version.sub())
@@ -174,7 +179,7 @@ public final class Store {
         view = new View(this, index.root(), tail.slice(), revision, view.compactRevision());
     }
 
-    // ---- any thread ----
+    // Thread-safe methods
 
     /// Returns the estimated heap usage of the key index; see [IndexSize].
     public long indexBytes() {
@@ -185,18 +190,18 @@ public final class Store {
         return limits;
     }
 
-    /// The hashes of the last compactions of the present backend file.
+    /// Returns the hashes of the last compactions of the current backend file.
     public CompactionHashes compactionHashes() {
         return compactionHashes;
     }
 
-    /// The newest moment. All of a transaction or nothing of it is in there.
+    /// Returns the latest view. It contains each transaction either completely or not at all.
     public View view() {
         return view;
     }
 
-    /// Revisions in the index: as many as in the file, once compactions are done and all is committed. Costs a walk
-    /// through all keys.
+    /// Returns the number of revisions in the index, which equals that in the backend once all compactions and
+    /// commits have finished. Walks all keys.
     public long indexed() {
         var sum = new long[1];
         view.root().walk(new byte[0], null, (_, newest) -> {
@@ -206,7 +211,7 @@ public final class Store {
         return sum[0];
     }
 
-    /// Changes that memory shows in the place of the file: none once all is committed and tidied.
+    /// Returns the number of changes in the in-memory tail, which is 0 once all are committed and [#tidy] has run.
     public int remembered() {
         return view.tail().size();
     }
@@ -219,8 +224,8 @@ public final class Store {
         Outcome<T> from(View view) throws IOException;
     }
 
-    /// Reads from the newest view, and once more from a newer one if a compaction or other contents came in
-    /// between and have taken away what the view showed.
+    /// Reads from the latest view. Retries with a newer view if a concurrent compaction or snapshot installation
+    /// removed data that the view needed.
     public <T> Outcome<T> read(Reader<T> reader) throws IOException {
         while (true) {
             var now = view;
@@ -232,22 +237,22 @@ public final class Store {
         }
     }
 
-    /// As [View#range], of the newest view.
+    /// Like [View#range], on the latest view.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
         return read(now -> now.range(query));
     }
 
-    /// A range to be read piece by piece, which the caller closes; else as [#range].
+    /// Like [#range], but returns a cursor that reads the result in chunks. The caller must close it.
     ///
-    /// @param keep bytes up to which it is read as a whole, at once
+    /// @param keep the size in bytes up to which the result is read at once
     public Outcome<RangeCursor> list(RangeQuery query, RangeCursor.Shape shape, long keep) throws IOException {
         return read(now -> RangeCursor.of(this, now, query, shape, keep));
     }
 
-    /// The changes from a revision on, up to `maxRevisions` revisions or about `maxBytes` bytes of key-values,
-    /// at least one revision if there is any. Costs a scan of what it returns, however far back that is.
-    /// Refused as compacted below the compact revision (which itself is accepted); beyond the current one
-    /// there is nothing.
+    /// Returns the changes from a revision on, limited to `maxRevisions` revisions or about `maxBytes` bytes of
+    /// key-values, but at least one revision if there is any. The cost is proportional to the result, however old
+    /// it is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
+    /// empty result.
     public Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException {
         while (true) {
             var now = view;
@@ -258,14 +263,14 @@ public final class Store {
         }
     }
 
-    /// Means nothing when the view turns out not to be current afterwards.
+    /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
     Outcome<History> history(View now, long fromRevision, int maxRevisions, long maxBytes) throws IOException {
         if (fromRevision < now.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         var historyBuilder = new HistoryBuilder(now.revision(), maxRevisions, maxBytes);
         try (var log = new RevisionLog(now, this, fromRevision)) {
-            // A compaction that was accepted since may have removed some of it before the log was opened.
+            // A compaction accepted after the view was taken may have removed records before the log was opened.
             if (fromRevision < view.compactRevision()) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
@@ -274,16 +279,16 @@ public final class Store {
         return new Outcome.Done<>(historyBuilder.history());
     }
 
-    /// The hash over all changes up to a revision.
+    /// Returns the hash of all changes up to a revision.
     ///
-    /// @param revision 0 for the current one. A negative one covers no change, as in etcd.
+    /// @param revision 0 for the current revision. As in etcd, a negative one covers no changes.
     public Outcome<KvHash> hashKv(long revision) throws IOException {
         return hashKv(revision, false);
     }
 
-    /// As above.
+    /// Like [#hashKv(long)], optionally allowing the compact revision.
     ///
-    /// @param atCompacted whether `revision` may be the compacted revision itself
+    /// @param atCompacted whether `revision` may be the compact revision itself
     public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
         while (true) {
             var now = view;
@@ -295,7 +300,7 @@ public final class Store {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
             try (var log = new RevisionLog(now, this, 0)) {
-                // A compaction that was accepted since may already have removed some of what is to be hashed.
+                // A compaction accepted after the view was taken may already have removed records that must be hashed.
                 if (log.isOf(now) && view.compactRevision() == now.compactRevision()) {
                     return new Outcome.Done<>(KvHash.over(log, now, at));
                 }
@@ -303,7 +308,7 @@ public final class Store {
         }
     }
 
-    /// Of the file that the newest view goes with.
+    /// Returns the generation of the backend that the latest view belongs to.
     long generation() {
         return backend.generation();
     }

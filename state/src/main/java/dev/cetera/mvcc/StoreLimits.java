@@ -1,18 +1,19 @@
 package dev.cetera.mvcc;
 
-/// The portions in which a [Store] works. No answer depends on them. Immutable.
+/// The batch and node sizes of a [Store]. They do not affect results. Immutable.
 ///
-/// @param fanout             most keys of a leaf of the index, and most children of a branch; 6 at least, or sparse
-///                            neighbours would never be joined
-/// @param lookAhead          versions that a [RangeCursor] looks up in the index at a time
-/// @param tidiedPerChange    keys that a changing transaction looks at on behalf of an accepted compaction
-/// @param compactedRevisions that a [Compaction] looks at in one step: a few milliseconds, one bolt transaction
-/// @param compactedBytes     of records, likewise: a transaction keeps the leaves that it changes in memory, values
-///                            and all
-/// @param listedBytes        up to which a list is answered from memory; a longer one is read again, piece by piece
+/// @param fanout the maximum number of keys in an index leaf and of children in a branch; at least 6, or sparse
+///     siblings would never be merged
+/// @param lookAhead the number of versions that a [RangeCursor] fetches from the index at a time
+/// @param tidiedPerChange the number of index keys that each write transaction compacts
+/// @param compactedRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
+///     transaction of a few milliseconds
+/// @param compactedBytes the record bytes that one step scans, since a bolt transaction keeps modified leaves in
+///     memory, including their values
+/// @param listedBytes the size up to which a range is served from memory; a larger one is read again in chunks
 public record StoreLimits(
         int fanout, int lookAhead, int tidiedPerChange, int compactedRevisions, long compactedBytes, long listedBytes) {
-    /// The index copies a path per put, which is to be small, and has a million keys in five levels.
+    /// The fanout keeps the path that each put copies small, and still fits a million keys in five levels.
     public static final StoreLimits DEFAULTS = new StoreLimits(32, 64, 64, 10_000, 16 << 20, 256 << 10);
 
     public StoreLimits {

@@ -5,16 +5,16 @@ import dev.cetera.schema.Revision;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The changes that are applied but may not be in the bolt file yet, in revision order. Confined to the
-/// applier; the [Slice]s it hands out are immutable and free for every thread.
+/// The changes that are applied but may not be committed to the backend yet, in revision order. Confined to the
+/// applier; the [Slice]s that it returns are immutable and can be read from any thread.
 ///
-/// Slices share the arrays with the tail and with each other: adding writes only beyond the size of every
-/// slice, and trimming moves what stays to new arrays.
+/// Slices share their arrays with the tail and with each other: appending writes only beyond the size of every slice,
+/// and trimming copies the remainder to new arrays.
 final class Tail {
     private static final int LEAST_CAPACITY = 64;
 
     private long[] mains = new long[LEAST_CAPACITY];
-    /// Sub revision, shifted past the tombstone flag.
+    /// The sub revisions, shifted left past the tombstone flag.
     private int[] subs = new int[LEAST_CAPACITY];
 
     private KeyValue[] kvs = new KeyValue[LEAST_CAPACITY];
@@ -34,10 +34,10 @@ final class Tail {
         return new Slice(mains, subs, kvs, size);
     }
 
-    /// Lets go of what is in the file.
+    /// Drops the changes that are committed to the backend.
     ///
-    /// @param committed main revision up to which it is
-    /// @return whether that was anything
+    /// @param committed the last committed main revision
+    /// @return whether any change was dropped
     boolean trim(long committed) {
         if (size == 0 || mains[0] > committed) {
             return false;
@@ -48,16 +48,16 @@ final class Tail {
     }
 
     private void move(int first, int capacity) {
-        // The range may reach beyond the array: what is not there is empty.
+        // The range may extend beyond the array, in which case the copy is padded.
         mains = Arrays.copyOfRange(mains, first, first + capacity);
         subs = Arrays.copyOfRange(subs, first, first + capacity);
         kvs = Arrays.copyOfRange(kvs, first, first + capacity);
         size -= first;
     }
 
-    /// Position of the first element whose main revision is not below `main`.
+    /// Returns the position of the first element whose main revision is at least `main`.
     private static int firstFrom(long[] mains, int size, long main) {
-        // Nearly always each revision has one change, and its place follows from its number.
+        // Fast path: most revisions have one change, so the position usually follows from the revision.
         var guess = size == 0 ? 0 : Math.clamp(main - mains[0], 0, size - 1);
         if (size > 0 && mains[guess] == main && (guess == 0 || mains[guess - 1] < main)) {
             return guess;
@@ -75,7 +75,7 @@ final class Tail {
         return low;
     }
 
-    /// The tail at one moment. Immutable.
+    /// A point-in-time snapshot of the tail. Immutable.
     static final class Slice {
         private final long[] mains;
         private final int[] subs;
@@ -93,12 +93,12 @@ final class Tail {
             return size;
         }
 
-        /// Everything before this main revision is in the file.
+        /// Returns the first main revision in the tail. All earlier ones are in the backend.
         long firstMain() {
             return size == 0 ? Long.MAX_VALUE : mains[0];
         }
 
-        /// Position of the first change at or after a main revision; [#size] when there is none.
+        /// Returns the position of the first change at or after a main revision, or [#size] if there is none.
         int position(long main) {
             return firstFrom(mains, size, main);
         }
@@ -115,22 +115,22 @@ final class Tail {
             return (subs[position] & 1) != 0;
         }
 
-        /// Of a tombstone, what a watcher is told.
+        /// Returns the key-value at a position. For a tombstone, this is the form sent in a watch event.
         KeyValue kv(int position) {
             return kvs[position];
         }
 
-        /// The key under which the file will have it.
+        /// Returns the change's key in the bucket `key`.
         byte[] revisionKey(int position) {
             return isTombstone(position)
                     ? Revision.tombstoneKey(main(position), sub(position))
                     : Revision.putKey(main(position), sub(position));
         }
 
-        /// The change at a revision, null when it is not in here.
+        /// Returns the change at a revision, or null if it is not in this slice.
         @Nullable
         KeyValue find(long main, long sub) {
-            // Subs of one main are 0, 1, 2... without gaps, and a main is here in full or not at all.
+            // Sub revisions count from 0 without gaps, and the tail holds a main revision completely or not at all.
             var at = (long) position(main) + sub;
             return at < size && mains[(int) at] == main && sub((int) at) == sub ? kvs[(int) at] : null;
         }

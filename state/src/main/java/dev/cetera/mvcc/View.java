@@ -13,19 +13,18 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The store at one moment. Immutable; costs nothing to take or to drop. It does not hold back a compaction:
-/// what is compacted after the view was taken answers [Refusal#COMPACTED] sooner or later.
+/// A point-in-time view of the store. Immutable, and free to take or drop. It does not block compaction: reads of data
+/// compacted after the view was taken eventually fail with [Refusal#COMPACTED].
 ///
-/// Why a reader misses nothing and sees nothing half done: the index root, the tail and both revisions were
-/// published together, after the transaction had ended. A key-value leaves the tail of later views only when
-/// it is in the file, and a reader opens its snapshot of the file after it took the view; so a revision that
-/// the root names and the tail lacks was in the file before the snapshot. If it is not in the snapshot, a
-/// compaction has removed it. That was announced, in a newer view, before the first removal; and a compaction
-/// removes only what is superseded at its revision, so it is beyond the revision this reader asked for, and
-/// the answer is a refusal, never a gap.
+/// Reads are complete and atomic for the following reasons. The index root, the tail and both revisions are published
+/// together, after the transaction has ended. A key-value leaves the tail of later views only once it is committed, and
+/// a reader opens its backend snapshot after taking the view, so any revision that is in the index but not in the tail
+/// was committed before the snapshot. If the snapshot lacks it, a compaction has removed it. That compaction was
+/// published in a newer view before its first removal, and it removes only what is superseded at its revision. Its
+/// revision is therefore above the requested one, and the read returns an error rather than a gap.
 ///
-/// When the whole file gives way to another member's, views of the old content and snapshots of the new file
-/// are kept apart by the generation that both carry.
+/// When the backend is replaced by another member's, the generation that views and snapshots both carry prevents mixing
+/// an old view with the new backend.
 public final class View {
     private static final byte[] NONE = {};
 
@@ -45,13 +44,13 @@ public final class View {
         this.generation = store.generation();
     }
 
-    /// False when the store's content was replaced as a whole since: then this view finds only what is in
-    /// memory, and refuses the rest as compacted. Take a new one.
+    /// Returns false if the store's contents were replaced after this view was taken. The view then serves only
+    /// what is in memory and reports the rest as compacted, so the caller should take a new one.
     public boolean isCurrent() {
         return generation == store.generation();
     }
 
-    /// Whether a compaction or other contents may have taken away something that it shows.
+    /// Returns whether a compaction or a backend replacement may have removed data that this view refers to.
     public boolean isOvertaken() {
         return store.view().compactRevision > revision || !isCurrent();
     }
@@ -64,15 +63,15 @@ public final class View {
         return revision;
     }
 
-    /// Of the last compaction that was accepted, -1 when there was none. It can still be read at, nothing
-    /// before it.
+    /// Returns the revision of the last accepted compaction, or -1 if there was none. It is the oldest readable
+    /// revision.
     public long compactRevision() {
         return compactRevision;
     }
 
-    /// The keys of a range. A query for the newest revision means that of this view; it is refused as
-    /// compacted when a compaction beyond the view has meanwhile removed what the view shows, or the view is
-    /// not current any more, and the caller should take a new view. [Store#range] does that.
+    /// Returns the key-values of a range. The latest revision means this view's revision. The query fails as
+    /// compacted if a later compaction has removed data that the view needs, or if the view is no longer current.
+    /// The caller should then take a new view, as [Store#range] does.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
         var kvs = new ArrayList<KeyValue>();
         return switch (range(query, kvs::add)) {
@@ -82,9 +81,9 @@ public final class View {
         };
     }
 
-    /// As above, but the key-values are handed out one after the other, and kept by nobody else.
+    /// Like [#range(RangeQuery)], but passes the key-values to a consumer one at a time, without retaining them.
     ///
-    /// @param taker says false when it wants no more; what it was given means nothing if the answer is a refusal
+    /// @param taker returns false to stop; it must discard what it received if the result is an error
     public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
         var at = query.revision() <= 0 ? revision : query.revision();
         var refusal = refusal(at);
@@ -116,15 +115,15 @@ public final class View {
         return new Outcome.Done<>(new RangeSummary(count, revision));
     }
 
-    /// How many keys of a range there are. O(log n), and reads nothing from the file.
+    /// Returns the number of keys in a range, in O(log n) and without reading the backend.
     ///
     /// @param end as in [RangeQuery]
     public long count(byte[] key, byte[] end) {
         return count(key, RangeQuery.exclusiveEnd(key, end), revision);
     }
 
-    /// The version of a key just before the given one, for `prev_kv` of an event; null when there was none or
-    /// it is compacted, or this view is not current any more.
+    /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there
+    /// was none, it is compacted, or this view is no longer current.
     public @Nullable KeyValue before(KeyValue kv) throws IOException {
         var at = kv.modRevision() - 1;
         var version = at < compactRevision ? null : liveAt(root.get(kv.key()), at);
@@ -134,11 +133,13 @@ public final class View {
         return fetch(version, at);
     }
 
-    /// The first revision from `from` on that changes a key of a range; the one after this view's when none does.
-    /// The index alone tells: from the compacted revision on it knows all changes, deletions too.
+    /// Returns the first revision at or after `from` that changes a key in the range, or this view's revision plus
+    /// one if there is none. Uses only the index, which has all changes from the compact revision on, including
+    /// deletions.
     ///
-    /// @param end  as in [RangeQuery]
-    /// @param most keys to look at; where there are more, or `from` is compacted, the answer is `from`
+    /// @param end as in [RangeQuery]
+    /// @param most the maximum number of keys to visit; if there are more, or `from` is compacted, the result is
+    ///     `from`
     public long firstChange(byte[] key, byte[] end, long from, int most) {
         if (from < compactRevision) {
             return from;
@@ -157,7 +158,7 @@ public final class View {
         return first[0];
     }
 
-    /// The index as of this view.
+    /// Returns the index as of this view.
     KeyIndex.Root root() {
         return root;
     }
@@ -166,7 +167,7 @@ public final class View {
         return tail;
     }
 
-    /// The current version of a key, null when it does not exist.
+    /// Returns the current version of a key, or null if it does not exist.
     @Nullable
     KeyValue get(byte[] key) throws IOException {
         var version = liveAt(root.get(key), revision);
@@ -185,14 +186,14 @@ public final class View {
         return version == null || version.isTombstone() ? null : version;
     }
 
-    /// The keys of a range as of this view, in order.
+    /// Visits the keys of a range in order, as of this view.
     void walk(byte[] first, byte @Nullable [] end, KeyIndex.Visitor visitor) {
         if (end == null || Arrays.compareUnsigned(first, end) < 0) {
             root.walk(first, end, visitor);
         }
     }
 
-    /// The keys of a range that live at a revision, in order, and some that don't.
+    /// Visits, in order, the keys of a range that are live at a revision. May also visit some that are not.
     void walkLive(byte[] first, byte @Nullable [] end, long at, KeyIndex.Visitor visitor) {
         if (at != revision) {
             walk(first, end, visitor);
@@ -201,7 +202,7 @@ public final class View {
         }
     }
 
-    /// Why nothing can be read at a revision, null when it can.
+    /// Returns the error for a read at a revision, or null if it is readable.
     @Nullable
     Refusal refusal(long at) {
         if (at > revision) {
@@ -210,19 +211,19 @@ public final class View {
         return at < compactRevision ? Refusal.COMPACTED : null;
     }
 
-    /// Keys of a range that live at a revision.
+    /// Counts the keys of a range that are live at a revision.
     long count(byte[] first, byte @Nullable [] end, long at) {
         return at == revision ? root.countLive(first, end) : collect(first, end, at, 0, new ArrayList<>());
     }
 
-    /// What is still in memory of a version, null when only the file has it.
+    /// Returns a version's key-value from the tail, or null if only the backend has it.
     @Nullable
     KeyValue inTail(KeyVersion version) {
         return version.main >= tail.firstMain() ? tail.find(version.main, version.sub()) : null;
     }
 
-    /// Gathers the first `most` versions that live at a revision; ends early at the newest one, where the
-    /// count is known.
+    /// Collects the first `most` versions that are live at a revision, and returns the count of live keys visited.
+    /// At the view's own revision it stops early, because the index provides the count.
     private long collect(byte[] first, byte @Nullable [] end, long at, long most, List<KeyVersion> into) {
         var count = new long[1];
         if (at == revision && most == 0) {
@@ -255,7 +256,8 @@ public final class View {
         return fetch(List.of(version), at, kvs::add) ? kvs.getFirst() : null;
     }
 
-    /// Hands out the key-values of these versions. False when a compaction or another file came in between.
+    /// Passes the key-values of these versions to the consumer. Returns false if a compaction or a backend
+    /// replacement intervened.
     private boolean fetch(List<KeyVersion> versions, long at, Predicate<KeyValue> taker) throws IOException {
         Snapshot file = null;
         Cursor records = null;

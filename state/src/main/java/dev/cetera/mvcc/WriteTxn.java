@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// One transaction: reads see its own changes, all changes share one main revision, and nobody else sees any
-/// of them before [#end]. Confined to the applier. There is no way back: check first, then change. Changes read
-/// nothing from the file: the index knows enough of what was there before.
+/// A write transaction. Reads see its own changes, all changes share one main revision, and other readers see none of
+/// them before [#end]. Confined to the applier. There is no rollback, so callers must validate first. Writes never read
+/// the backend, because the index has all the prior state that they need.
 public final class WriteTxn {
     private final Store store;
     private final long before;
@@ -20,31 +20,30 @@ public final class WriteTxn {
         this.before = before;
     }
 
-    /// The revision that the store is at for this transaction: that before it, plus one once it has changed
-    /// something.
+    /// Returns the revision that this transaction sees: the starting revision, plus one once it has made a change.
     public long revision() {
         return events.isEmpty() ? before : before + 1;
     }
 
-    /// The current version of a key, null when it does not exist.
+    /// Returns the current version of a key, or null if it does not exist.
     public @Nullable KeyValue get(byte[] key) throws IOException {
         return store.peek(revision()).get(key);
     }
 
-    /// As [View#range]; revision 0 or less includes the changes of this transaction.
+    /// Like [View#range]. A revision of 0 or less includes the changes of this transaction.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
         return store.peek(revision()).range(query);
     }
 
-    /// As [View#range(RangeQuery, Predicate)].
+    /// Like [View#range(RangeQuery, Predicate)].
     public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
         return store.peek(revision()).range(query, taker);
     }
 
-    /// Sets a key. The arrays may not change afterwards.
+    /// Puts a key. The arrays must not be modified afterward.
     ///
     /// @param lease 0 for none
-    /// @return whether the key was put with a lease before
+    /// @return whether the previous version of the key had a lease
     public boolean put(byte[] key, byte[] value, long lease) {
         var old = store.index().get(key);
         var main = before + 1;
@@ -59,7 +58,7 @@ public final class WriteTxn {
         return old != null && old.isLeased();
     }
 
-    /// Deletes the keys of a range, `end` as in [RangeQuery]; one tombstone for each, in key order.
+    /// Deletes the keys of a range, with `end` as in [RangeQuery]. Writes one tombstone for each, in key order.
     public List<DeletedKey> deleteRange(byte[] key, byte[] end) {
         record Found(byte[] key, KeyVersion newest) {}
         var found = new ArrayList<Found>();
@@ -85,7 +84,7 @@ public final class WriteTxn {
         return deleted;
     }
 
-    /// Shows the changes to readers, all at once, and returns them. Without any the store is as before.
+    /// Publishes the changes to readers atomically and returns them. If there are none, the store is unchanged.
     public Changes end() {
         store.end(revision());
         return new Changes(revision(), List.copyOf(events));

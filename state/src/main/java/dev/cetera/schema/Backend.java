@@ -22,17 +22,17 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The bolt file and everything applied but not yet committed to it.
+/// The bolt file, plus the changes that are applied but not yet committed to it.
 ///
-/// The applier changes memory only: [PendingChanges] gathers what the next commit writes, and `overlay` shows what
-/// the file does not have yet. A change leaves the overlay when it is committed, and readers look there before
-/// they open a snapshot; so they never miss it. ([Bucket#KEY] has no overlay: its reader is `mvcc`, with a
-/// tail of its own.)
+/// The applier writes only to memory: [PendingChanges] collects what the next commit writes, and `overlay` makes
+/// uncommitted changes readable. A change leaves the overlay once it is committed, and readers check the overlay before
+/// they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its reader, `mvcc`, keeps its own
+/// tail.)
 ///
-/// Guarded: writing to the file by `writing`, held for as long as a commit takes; the exchange of the file by
-/// `exchange`, held for moments.
+/// Locks: `writing` guards writes to the file and is held for a whole commit; `exchange` guards swapping the file and
+/// is held only briefly.
 public final class Backend implements Closeable {
-    /// Revisions only rise, so pages of that bucket may be filled (as etcd does).
+    /// Revision keys only ascend, so their pages can be filled almost completely, as in etcd.
     private static final double ASCENDING_FILL = 0.9;
 
     private final Disk disk;
@@ -43,11 +43,11 @@ public final class Backend implements Closeable {
     private final ReentrantLock writing = new ReentrantLock();
     private final ReentrantReadWriteLock exchange = new ReentrantReadWriteLock();
     private volatile Bolt bolt;
-    /// Why nothing can be written any more.
+    /// The failure that made the backend unwritable, or null.
     private volatile @Nullable IOException broken;
 
-    /// Rises when the file gives way to another member's, never by a defragmentation. Invariant: what was read
-    /// under one generation and put into memory is never mixed with a file of another.
+    /// Incremented when the file is replaced by another member's, but not by a defragmentation. Invariant:
+    /// in-memory state read under one generation is never combined with a file of another generation.
     private volatile long generation;
 
     private volatile long committedIndex;
@@ -67,12 +67,12 @@ public final class Backend implements Closeable {
         pending = new PendingChanges(committedIndex);
     }
 
-    /// As [#open(Disk,Path,Shrinking)], with a file that never gets shorter by itself.
+    /// Like [#open(Disk,Path,ShrinkPolicy)], without automatic shrinking.
     public static Backend open(Disk disk, Path path) throws IOException {
         return open(disk, path, ShrinkPolicy.NEVER);
     }
 
-    /// Opens the file, made when absent, and makes the buckets that are missing.
+    /// Opens the file, creating it and any missing buckets.
     public static Backend open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
         var options = BoltOptions.DEFAULTS.withShrinking(shrinking);
         var bolt = Bolt.open(disk, path, options);
@@ -104,14 +104,14 @@ public final class Backend implements Closeable {
         return path;
     }
 
-    /// When the file gives back what it does not use. One that is to replace it should do it likewise.
+    /// Returns the policy for releasing unused space. A replacement file should use the same policy.
     public ShrinkPolicy shrinking() {
         return options.shrinking();
     }
 
-    // ---- applier only: memory work ----
+    // In-memory writes, confined to the applier
 
-    /// Sets a key. Neither array may change afterwards.
+    /// Puts a key. Neither array may be modified afterward.
     public void put(Bucket bucket, byte[] key, byte[] value) {
         write(bucket, key, value);
     }
@@ -120,7 +120,7 @@ public final class Backend implements Closeable {
         write(bucket, key, null);
     }
 
-    /// Sets a key, or deletes it where there is no value. Neither array may change afterwards.
+    /// Puts a key, or deletes it if `value` is null. Neither array may be modified afterward.
     public void write(Bucket bucket, byte[] key, byte @Nullable [] value) {
         var change = new Change(bucket, key, value);
         pending.add(change);
@@ -129,56 +129,54 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Ends an entry: every change so far is contained in the entries up to `index`, and every such entry is
-    /// in full. The next commit takes all of them, with this index. Must be called for every entry, also for
-    /// one that changes nothing, and after changes outside any entry (then with the index as it was).
+    /// Ends an entry, declaring that the changes so far are exactly the effects of the entries up to `index`. The
+    /// next commit writes them together with this index. Must be called for every entry, even one that changes
+    /// nothing, and, with the unchanged index, after changes made outside any entry.
     public void consistentIndex(long index) {
         pending.end(index);
     }
 
-    // ---- any thread ----
+    // Thread-safe methods
 
-    /// Index of the last entry that was ended, committed or not; 0 in a new file.
+    /// Returns the index of the last ended entry, whether committed or not; 0 for a new file.
     public long consistentIndex() {
         return pending.index();
     }
 
-    /// Which file this is: the number that a [Snapshot] of it carries. Another one from the moment on when
-    /// [#replaceBy] exchanges it.
+    /// Returns the generation of the current file, which each [Snapshot] of it carries. It changes when
+    /// [#replaceBy] swaps the file.
     public long generation() {
         return generation;
     }
 
-    /// The index that the file itself holds.
+    /// Returns the consistent index that is committed to the file.
     public long committedIndex() {
         return committedIndex;
     }
 
-    /// Main revision such that it and all before it are in the file.
+    /// Returns the main revision up to which all revisions are committed.
     public long committedRevision() {
         return committedRevision;
     }
 
-    /// Changes that the next [#commit] would write, of ended entries.
+    /// Returns the number of changes that the next [#commit] would write.
     public int pendingChanges() {
         return pending.count();
     }
 
-    /// What all changes of ended entries take of memory until they are in the file, roughly. Those that are being
-    /// written are among them.
+    /// Returns the estimated heap usage of the uncommitted changes of ended entries, including those being written.
     public long pendingBytes() {
         return pending.bytes();
     }
 
-    /// Changes that memory shows in the place of the file, which does not have them yet. Those of [Bucket#KEY] are
-    /// not among them.
+    /// Returns the number of uncommitted changes in the overlay, which excludes [Bucket#KEY].
     public int shownChanges() {
         return overlay.values().stream().mapToInt(Map::size).sum();
     }
 
-    /// Writes the changes of all ended entries in one bolt transaction, together with the index of the last of
-    /// them, and returns when that is durable. Callers on several threads go one after the other. After an
-    /// error the changes still wait here and [Bolt] knows whether it can write again.
+    /// Writes the changes of all ended entries and the index of the last one in one bolt transaction, and returns
+    /// once that is durable. Concurrent calls are serialized. After an error the changes remain pending, and [Bolt]
+    /// determines whether it is still writable.
     public void commit() throws IOException {
         writing.lock();
         try {
@@ -202,10 +200,10 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Takes one step towards a shorter file, where it is longer than it should be. [#commit] does that too,
-    /// so this is for a member that has nothing to commit. Changes that wait here go on waiting.
+    /// Performs one step of shrinking the file if it is too large. [#commit] does this too, so this method is for a
+    /// member with nothing to commit. Pending changes remain pending.
     ///
-    /// @return false when there was nothing to do
+    /// @return false if there was nothing to do
     public boolean shrink() throws IOException {
         writing.lock();
         try {
@@ -264,11 +262,11 @@ public final class Backend implements Closeable {
         pending.written(batch);
     }
 
-    /// Removes revisions that a compaction has found to be superseded, in a bolt transaction of its own. They
-    /// must be in the file already. With the last of them goes the note that the compaction is done.
+    /// Deletes revisions that a compaction found to be superseded, in a separate bolt transaction. They must
+    /// already be committed. The last batch also records the finished compact revision.
     ///
-    /// @param readIn the generation of the file that they were found in
-    /// @return false, and nothing is changed, when that file was replaced
+    /// @param readIn the generation of the file in which they were found
+    /// @return false, without changing anything, if that file was replaced
     public boolean purge(long readIn, List<byte[]> revisionKeys, @Nullable Revision finished) throws IOException {
         if (revisionKeys.isEmpty() && finished == null) {
             return readIn == generation;
@@ -299,7 +297,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Whether a failed change may be tried again; false when nobody knows any more what is in the file.
+    /// Returns whether a failed write may be retried; false if the file's contents are in an unknown state.
     public boolean isWritable() {
         exchange.readLock().lock();
         try {
@@ -309,7 +307,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Value of a key as last applied, null when there is none. Not for [Bucket#KEY], which `mvcc` reads.
+    /// Returns the last applied value of a key, or null. Not for [Bucket#KEY], which `mvcc` reads.
     public byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
         var change = uncommitted(bucket).get(key);
         if (change != null) {
@@ -320,8 +318,8 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Every key of a bucket as last applied, in order. One moment only while the applier is between two
-    /// entries. Not for [Bucket#KEY].
+    /// Visits every key of a bucket in order, with its last applied value. The result is consistent only while the
+    /// applier is between entries. Not for [Bucket#KEY].
     public void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException {
         var later = new TreeMap<byte[], Change>(uncommitted(bucket));
         var merged = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
@@ -349,7 +347,7 @@ public final class Backend implements Closeable {
         return changes;
     }
 
-    /// The file as of its last commit. To be closed soon.
+    /// Returns a snapshot of the file as of its last commit. The caller should close it promptly.
     public Snapshot snapshot() {
         exchange.readLock().lock();
         try {
@@ -359,7 +357,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// CRC-32C over all buckets, without the consistent index, after a commit: etcd's `Hash`.
+    /// Commits, then returns etcd's `Hash`: the CRC-32C of all buckets, excluding the consistent index.
     public int hash() throws IOException {
         commit();
         try (var file = snapshot()) {
@@ -367,12 +365,12 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Bytes of the file up to its high-water mark, as of the last commit.
+    /// Returns the file size up to its high-water mark, as of the last commit.
     public long size() {
-        return bolt.size(); // asked for each request; it may be that of a file which has just been exchanged
+        return bolt.size(); // called for each request, so unlocked; may be the size of a just-replaced file
     }
 
-    /// [#size] without free pages.
+    /// Returns [#size] minus the free pages.
     public long sizeInUse() {
         exchange.readLock().lock();
         try {
@@ -382,7 +380,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Transactions and views of the file that are open.
+    /// Returns the number of open transactions and views of the file.
     public int transactions() {
         exchange.readLock().lock();
         try {
@@ -392,8 +390,8 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Writes the file anew without free pages and puts it in place of the old one. Commits wait, readers and
-    /// the applier do not. A crash at any point leaves one of the two.
+    /// Rewrites the file without free pages and replaces the old one with it. Blocks commits, but not readers or
+    /// the applier. A crash at any point leaves either the old or the new file.
     public void defragment() throws IOException {
         writing.lock();
         try {
@@ -406,7 +404,7 @@ public final class Backend implements Closeable {
             try {
                 work.exchange();
             } catch (IOException e) {
-                // Nobody knows which of the two files a restart would find, so neither may get further commits.
+                // A restart could find either file, so neither may receive further commits.
                 broken = e;
                 fresh.close();
                 throw e;
@@ -419,19 +417,19 @@ public final class Backend implements Closeable {
             } finally {
                 exchange.writeLock().unlock();
             }
-            // Snapshots of the old file stay good until they are closed.
+            // Snapshots of the old file remain valid until they are closed.
             old.close();
         } finally {
             writing.unlock();
         }
     }
 
-    /// Puts the file of another member in the place of this one. What was applied but not committed is
-    /// dropped: the other file has it. Applier only, between two entries; commits and a defragmentation are
-    /// waited for, readers are not. A crash at any point leaves one of the two files.
+    /// Replaces the file with one received from another member. Uncommitted changes are dropped, since the new file
+    /// contains them. Must be called on the applier, between entries. Waits for commits and defragmentation, but
+    /// not for readers. A crash at any point leaves either the old or the new file.
     ///
-    /// @param shown run at the moment of the exchange: a snapshot opened before it is of the old file, one
-    ///     opened after it of the new one
+    /// @param shown runs during the swap: snapshots opened before it see the old file, and those opened after it
+    ///     the new one
     public void replaceBy(Replacement other, Runnable shown) throws IOException {
         writing.lock();
         try {
@@ -440,7 +438,7 @@ public final class Backend implements Closeable {
                 disk.rename(other.path(), path);
                 disk.syncDirectory(path.resolveSibling(""));
             } catch (IOException e) {
-                // As when a defragmentation fails there.
+                // A restart could find either file, so neither may receive further commits.
                 broken = e;
                 throw e;
             }
@@ -465,7 +463,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// Closes without a commit.
+    /// Closes the file without committing.
     @Override
     public void close() throws IOException {
         writing.lock();
@@ -476,7 +474,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    /// For monitoring; any thread.
+    /// Returns the number of open read transactions, for metrics. Thread-safe.
     public int openReadTransactions() {
         return bolt.openReadTransactions();
     }

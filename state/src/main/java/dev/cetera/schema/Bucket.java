@@ -2,9 +2,9 @@ package dev.cetera.schema;
 
 import java.nio.charset.StandardCharsets;
 
-/// The buckets of etcd's backend, in the order they have in the file. All ten exist from the first start on.
+/// The buckets of etcd's backend, in file order. All ten are created on the first start.
 public enum Bucket {
-    /// AlarmMember bytes as key, nothing as value.
+    /// An encoded AlarmMember as the key, with an empty value.
     ALARM("alarm"),
     /// `authEnabled`, `authRevision`.
     AUTH("auth"),
@@ -16,11 +16,11 @@ public enum Bucket {
     CLUSTER("cluster"),
     /// [Revision] to [KeyValue]: every version of every key.
     KEY("key"),
-    /// Lease id, 8 bytes big-endian, to leasepb.Lease.
+    /// Lease ID, 8 bytes big-endian, to leasepb.Lease.
     LEASE("lease"),
-    /// Member id in hex to JSON; written for later releases, never read.
+    /// Member ID in hex to JSON. The source of truth for the membership from cluster version 3.6 on.
     MEMBERS("members"),
-    /// Member id in hex to `removed`.
+    /// Member ID in hex to `removed`.
     MEMBERS_REMOVED("members_removed"),
     /// `consistent_index`, `scheduledCompactRev`, `finishedCompactRev`.
     META("meta");
@@ -31,7 +31,7 @@ public enum Bucket {
         this.text = text;
     }
 
-    /// The name in the file; a new array each time.
+    /// Returns the bucket's name as a new array.
     public byte[] bytes() {
         return text.getBytes(StandardCharsets.US_ASCII);
     }

@@ -2,11 +2,11 @@ package dev.cetera.schema;
 
 import org.jspecify.annotations.Nullable;
 
-/// One key set or removed, on its way to the file. Immutable; compared by identity.
+/// An uncommitted put or delete of one key. Immutable; compared by identity.
 ///
-/// @see Pending
+/// @see PendingChanges
 final class Change {
-    /// What the heap needs for one beside the bytes of key and value: objects, and places in lists and maps.
+    /// The heap overhead of a change, excluding its key and value: objects, and entries in lists and maps.
     private static final long OBJECT_BYTES = 128;
 
     final Bucket bucket;
@@ -20,7 +20,7 @@ final class Change {
         this.value = value;
     }
 
-    /// What it takes of the heap, roughly.
+    /// Returns the estimated heap usage.
     long bytes() {
         return OBJECT_BYTES + key.length + (value == null ? 0 : value.length);
     }

@@ -11,19 +11,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/// A bolt file written anew beside the old one, then renamed over it. Confined.
+/// Copies a bolt file to a temporary sibling, then renames that over the original. Not thread-safe.
 ///
-/// The new file is whole and synced before the rename, and the rename is synced before anything is committed
-/// to it; so a crash finds the old file (and perhaps a leftover, removed at the next start) or the new one.
+/// The new file is complete and synced before the rename, and the rename is synced before anything is committed to it.
+/// A crash therefore leaves either the new file, or the old one and possibly a temporary file that the next start
+/// removes.
 final class Defragmentation {
-    /// What etcd, too, removes at its start.
+    /// The marker of temporary files, which etcd also removes at startup.
     private static final String PREFIX = ".tmp";
 
-    /// Puts in one transaction.
+    /// The maximum number of puts per transaction.
     private static final int BATCH = 10_000;
 
-    /// Bytes of values in one transaction, which holds them in memory until it commits. The log's syncs wait
-    /// for that commit.
+    /// The maximum value bytes per transaction. They stay in memory until the commit, and WAL syncs wait for that
+    /// commit.
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final double FILL = 0.9;
@@ -49,7 +50,7 @@ final class Defragmentation {
         }
     }
 
-    /// Writes the temporary file; removes it again when that fails.
+    /// Writes the temporary file, and removes it on failure.
     Bolt copy(Snapshot from) throws IOException {
         removeLeftovers(disk, path);
         try {
@@ -83,7 +84,7 @@ final class Defragmentation {
                 for (var i = 0; more && i < BATCH && bytes < BATCH_BYTES; i++) {
                     var key = from.key();
                     if (last != null && Arrays.compareUnsigned(last, key) >= 0) {
-                        // Written in order it would no longer be seen that something is wrong, and one of two might go.
+                        // Copying would sort the keys and hide the corruption, and could drop one of two duplicates.
                         throw new CorruptionException(
                                 path, -1, "keys out of order in bucket " + new String(name, ISO_8859_1));
                     }

@@ -2,16 +2,14 @@ package dev.cetera.schema;
 
 import java.util.Arrays;
 
-/// One version of one key: the bytes of an mvccpb.KeyValue and nothing else. They are encoded once, when the
-/// change is applied; the bolt file, range answers and watch events all carry these same bytes. Immutable.
+/// One version of one key, held only as an encoded mvccpb.KeyValue. It is encoded once, when the change is applied; the
+/// backend, range responses and watch events all use the same bytes. Immutable.
 ///
-/// Accessors walk the few fields before theirs, so reading one costs nanoseconds and holding one costs
-/// nothing.
+/// Each accessor scans the few preceding fields, which takes nanoseconds and needs no extra memory.
 /// ```
 /// key 1 bytes | create_revision 2 | mod_revision 3 | version 4 varints | value 5 bytes | lease 6 varint
 /// ```
-/// A field that is zero or empty is absent. The record of a tombstone has only a key; the event of a deletion
-/// has a key and a mod_revision.
+/// Zero and empty fields are omitted. A tombstone record has only a key; a delete event has a key and a mod_revision.
 public final class KeyValue {
     private static final int KEY = 1;
     private static final int CREATE_REVISION = 2;
@@ -30,7 +28,7 @@ public final class KeyValue {
         this.encoded = encoded;
     }
 
-    /// Takes the bytes as they are; the caller never changes them afterwards.
+    /// Wraps the bytes without copying. The caller must not modify them afterward.
     public static KeyValue of(byte[] encoded) {
         return new KeyValue(encoded);
     }
@@ -53,52 +51,52 @@ public final class KeyValue {
         return new KeyValue(out);
     }
 
-    /// What the file holds for a deletion.
+    /// Returns the backend record for a deletion.
     public static KeyValue tombstone(byte[] key) {
         return put(key, 0, 0, 0, EMPTY, 0);
     }
 
-    /// What a watcher is told of a deletion.
+    /// Returns the key-value of a delete event.
     public static KeyValue deleted(byte[] key, long modRevision) {
         return put(key, 0, modRevision, 0, EMPTY, 0);
     }
 
-    /// The canonical bytes. Not a copy: never to be changed.
+    /// Returns the canonical encoding without copying it. The caller must not modify it.
     public byte[] encoded() {
         return encoded;
     }
 
-    /// Bytes of it in a message that has a list of them, under a field number below 16.
+    /// Returns the encoded size as an element of a repeated field whose number is below 16.
     public int listedBytes() {
         return listedBytes(encoded.length);
     }
 
-    /// The same of one whose [#encoded] has that length.
+    /// Like [#listedBytes()], for a key-value whose [#encoded] form has the given length.
     public static int listedBytes(int length) {
         return length == 0 ? 0 : 1 + varintSize(length) + length;
     }
 
-    /// A copy of the key.
+    /// Returns a copy of the key.
     public byte[] key() {
         return bytesOf(KEY);
     }
 
-    /// Whether the key comes first and is there in full, which may be asked of the mere beginning of a record.
+    /// Returns whether the encoding starts with a complete key field. Also works on a prefix of a record.
     public boolean beginsWithKey() {
         return encoded.length > 0 && encoded[0] == (KEY << 3 | BYTES) && varintAt(1) <= encoded.length - skipVarint(1);
     }
 
-    /// A copy of the value.
+    /// Returns a copy of the value.
     public byte[] value() {
         return bytesOf(VALUE);
     }
 
-    /// By the unsigned bytes of the keys.
+    /// Compares the keys as unsigned bytes.
     public int compareKey(KeyValue other) {
         return compare(other, KEY);
     }
 
-    /// By the unsigned bytes of the values.
+    /// Compares the values as unsigned bytes.
     public int compareValue(KeyValue other) {
         return compare(other, VALUE);
     }
@@ -110,7 +108,7 @@ public final class KeyValue {
                 encoded, from, from + lengthOf(field), other.encoded, otherFrom, otherFrom + other.lengthOf(field));
     }
 
-    /// Of key and value.
+    /// Returns the combined length of the key and the value.
     public long contentBytes() {
         return (long) lengthOf(KEY) + lengthOf(VALUE);
     }
@@ -127,19 +125,19 @@ public final class KeyValue {
         return varintOf(VERSION);
     }
 
-    /// The lease the key is attached to, 0 for none.
+    /// Returns the ID of the key's lease, or 0 if it has none.
     public long lease() {
         return varintOf(LEASE);
     }
 
-    /// The same version without its value, as `keys_only` asks for.
+    /// Returns a copy without the value, for `keys_only`.
     public KeyValue withoutValue() {
         return put(key(), createRevision(), modRevision(), version(), EMPTY, lease());
     }
 
-    /// Whether the bytes are a sound message with a key, or none at all: by such a record `etcdutl snapshot restore
-    /// --bump-revision` has the store go on from a later revision. It counts as one of the empty key, which no
-    /// request reaches.
+    /// Returns whether the bytes are a well-formed message with a key, or are empty. `etcdutl snapshot restore
+    /// --bump-revision` writes an empty record to advance the store's revision. It is treated as a record of the
+    /// empty key, which no request can reach.
     public boolean isSound() {
         try {
             return encoded.length == 0 || (find(KEY) >= 0 && find(Integer.MAX_VALUE) < 0);
@@ -189,7 +187,7 @@ public final class KeyValue {
         return at < 0 ? 0 : varintAt(at);
     }
 
-    /// Where the content of a field begins (for bytes: their length), -1 when the field is absent.
+    /// Returns the offset of a field's content (of its length, for a bytes field), or -1 if the field is absent.
     private int find(int field) {
         var at = 0;
         while (at < encoded.length) {

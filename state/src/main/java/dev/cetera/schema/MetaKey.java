@@ -4,11 +4,11 @@ import java.nio.charset.StandardCharsets;
 
 /// The keys of [Bucket#META].
 public enum MetaKey {
-    /// Index of the last entry whose effects are all in the file; 8 bytes big-endian.
+    /// Index of the last entry whose effects are all committed; 8 bytes big-endian.
     CONSISTENT_INDEX("consistent_index"),
-    /// Revision of the last compaction that was accepted, as a revision key.
+    /// Revision of the last accepted compaction, as a revision key.
     SCHEDULED_COMPACTION("scheduledCompactRev"),
-    /// Revision of the last compaction that is done, as a revision key.
+    /// Revision of the last finished compaction, as a revision key.
     FINISHED_COMPACTION("finishedCompactRev"),
     /// Term of the entry at the consistent index; 8 bytes big-endian. Since etcd 3.5.
     TERM("term"),
@@ -23,7 +23,7 @@ public enum MetaKey {
         this.text = text;
     }
 
-    /// The key in the file; a new array each time.
+    /// Returns the key as a new array.
     public byte[] bytes() {
         return text.getBytes(StandardCharsets.US_ASCII);
     }

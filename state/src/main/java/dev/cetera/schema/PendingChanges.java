@@ -8,10 +8,10 @@ import java.util.List;
 /// other thread sees. Ending the entry moves them, with its index, to a list that the committer drains. The committer
 /// therefore always takes whole entries, and neither thread waits longer than the handover of a list.
 final class PendingChanges {
-    /// Whole entries: their changes and the index of the last one.
+    /// The changes of one or more complete entries, and the index of the last one.
     record Batch(List<Change> changes, long bytes, long index) {}
 
-    // ---- applier only ----
+    // State confined to the applier
     private final List<Change> open = new ArrayList<>();
     private long openBytes;
 
@@ -23,7 +23,7 @@ final class PendingChanges {
     @GuardedBy("lock")
     private long endedBytes;
 
-    /// Of what was taken and is not in the file yet: it is still in memory.
+    /// The size of the batches that are being committed, which are still in memory.
     @GuardedBy("lock")
     private long takenBytes;
 
@@ -62,14 +62,14 @@ final class PendingChanges {
         }
     }
 
-    /// What was taken is in the file.
+    /// Records that a batch from [#take] is committed.
     void written(Batch batch) {
         synchronized (lock) {
             takenBytes -= batch.bytes;
         }
     }
 
-    /// Forgets everything; the file is another one now, which contains the entries up to `newIndex`.
+    /// Discards all changes, after the file was replaced by one that contains the entries up to `newIndex`.
     void restart(long newIndex) {
         synchronized (lock) {
             ended = new ArrayList<>();
@@ -103,7 +103,7 @@ final class PendingChanges {
         }
     }
 
-    /// Of all that is not in the file, but for the open entry.
+    /// Returns the size of all uncommitted changes, excluding the open entry.
     long bytes() {
         synchronized (lock) {
             return endedBytes + takenBytes;

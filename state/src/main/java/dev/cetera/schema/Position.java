@@ -4,10 +4,10 @@ import dev.cetera.bolt.Bolt;
 import dev.cetera.disk.CorruptionException;
 import java.io.IOException;
 
-/// How far a file goes. Immutable.
+/// The consistent index and the latest revision of a backend file. Immutable.
 ///
-/// @param index    of the last entry in it, 0 for none
-/// @param revision the main revision such that it and all before it are in it, 0 for none
+/// @param index the index of the last entry that it contains, or 0
+/// @param revision the main revision up to which it contains all revisions, or 0
 record Position(long index, long revision) {
     static Position of(Bolt bolt) throws IOException {
         try (var file = new Snapshot(bolt.read(), Snapshot.NO_GENERATION)) {

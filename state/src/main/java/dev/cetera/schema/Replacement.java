@@ -8,8 +8,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The whole file of another member, on its way into the place of this one's ([Backend#replaceBy]). It can be
-/// read before, so that whoever keeps a picture of the file in memory has the new one ready. Confined.
+/// A backend file received from another member, which will replace the local one ([Backend#replaceBy]). It can be read
+/// beforehand, so that in-memory state can be rebuilt before the swap. Not thread-safe.
 public final class Replacement implements Closeable {
     private final Path path;
     private final Bolt bolt;
@@ -22,9 +22,9 @@ public final class Replacement implements Closeable {
         this.position = position;
     }
 
-    /// Opens the file and makes the buckets that are missing.
+    /// Opens the file and creates any missing buckets.
     ///
-    /// @param shrinking as of the backend whose file it is to be
+    /// @param shrinking the policy of the backend that it will replace
     public static Replacement open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
         var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS.withShrinking(shrinking));
         try {
@@ -36,7 +36,7 @@ public final class Replacement implements Closeable {
         }
     }
 
-    /// What the file holds. To be closed.
+    /// Returns a snapshot of the file. The caller must close it.
     public Snapshot snapshot() {
         return new Snapshot(bolt.read(), Snapshot.NO_GENERATION);
     }
@@ -49,13 +49,13 @@ public final class Replacement implements Closeable {
         return position;
     }
 
-    /// From here on the file belongs to the backend.
+    /// Transfers ownership of the file to the backend.
     Bolt take() {
         taken = true;
         return bolt;
     }
 
-    /// Lets go of a file that was not put in place.
+    /// Closes the file, unless the backend has taken it over.
     @Override
     public void close() throws IOException {
         if (!taken) {

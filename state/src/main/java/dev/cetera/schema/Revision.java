@@ -12,34 +12,34 @@ import java.nio.ByteOrder;
 /// 8 bytes big-endian main | '_' | 8 bytes big-endian sub | 't'     18 bytes, a tombstone
 /// ```
 public record Revision(long main, long sub) implements Comparable<Revision> {
-    /// Far more changes than a request has room for.
+    /// The maximum sub revision, far more changes than a request can contain.
     public static final int MAX_SUB = (1 << 29) - 1;
 
-    /// More than can ever be counted, with room for those that follow.
+    /// The bit width of a valid main revision: unreachable in practice, and with headroom for later increments.
     private static final int MAIN_BITS = 62;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final int PUT_LENGTH = 17;
     private static final int TOMBSTONE_LENGTH = 18;
 
-    /// The key of a put.
+    /// Returns the key of a put at this revision.
     public byte[] key() {
         return putKey(main, sub);
     }
 
-    /// The key of a put at a revision.
+    /// Returns the key of a put at a revision.
     public static byte[] putKey(long main, long sub) {
         return fill(new byte[PUT_LENGTH], main, sub);
     }
 
-    /// The key of a tombstone at a revision.
+    /// Returns the key of a tombstone at a revision.
     public static byte[] tombstoneKey(long main, long sub) {
         var key = fill(new byte[TOMBSTONE_LENGTH], main, sub);
         key[PUT_LENGTH] = 't';
         return key;
     }
 
-    /// Whether these bytes are a revision key of either form, of a revision that can be.
+    /// Returns whether the bytes are a put or tombstone key with a revision in the valid range.
     public static boolean isKey(byte[] key) {
         boolean form = key.length == PUT_LENGTH || (key.length == TOMBSTONE_LENGTH && key[PUT_LENGTH] == 't');
         return form && key[8] == '_' && mainOf(key) >>> MAIN_BITS == 0 && subOf(key) >= 0 && subOf(key) <= MAX_SUB;

@@ -16,10 +16,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The bolt file as one commit left it. Shared: any thread may read; whoever closes it makes sure they are
-/// done. Pages that it sees are not reused, so one that stays open for long makes the file grow.
+/// A read-only view of the bolt file as of one commit. Any thread may read it; the thread that closes it must ensure
+/// that all reads have finished. Its pages are not reused while it is open, so a long-lived snapshot makes the file
+/// grow.
 public final class Snapshot implements Closeable {
-    /// Of a file that is no backend's.
+    /// The generation of a file that does not belong to a backend.
     static final long NO_GENERATION = -1;
 
     private static final List<MetaKey> UNHASHED =
@@ -33,18 +34,17 @@ public final class Snapshot implements Closeable {
         this.generation = generation;
     }
 
-    /// What a file holds that nobody has open for writing.
+    /// Opens a snapshot of a file, which must not be open for writing.
     public static Snapshot of(Disk disk, Path path) throws IOException {
         return new Snapshot(Bolt.view(disk, path), NO_GENERATION);
     }
 
-    /// As [Backend#generation].
+    /// See [Backend#generation].
     public long generation() {
         return generation;
     }
 
-    /// What is wrong with the file's structure, in the words of bbolt's check; empty when nothing is. Reads
-    /// all of it.
+    /// Checks the structure of the whole file. Returns the errors in the wording of bbolt's check, or an empty list.
     public List<String> check() throws IOException {
         return tx.check();
     }
@@ -53,9 +53,9 @@ public final class Snapshot implements Closeable {
         return tx.bucket(bucket.bytes()) != null;
     }
 
-    /// Index of the last entry in it, 0 for none.
+    /// Returns the index of the last entry that the file contains, or 0.
     ///
-    /// @throws CorruptionException when it is none that can be
+    /// @throws CorruptionException if the index is out of range
     public long consistentIndex() throws IOException {
         var bytes = get(Bucket.META, MetaKey.CONSISTENT_INDEX.bytes());
         if (bytes == null || bytes.length != Long.BYTES) {
@@ -68,9 +68,9 @@ public final class Snapshot implements Closeable {
         return index;
     }
 
-    /// Main revision of a compaction, -1 when there was none.
+    /// Returns the main revision stored under a compaction meta key, or -1 if there is none.
     ///
-    /// @throws CorruptionException when it is no revision
+    /// @throws CorruptionException if the value is not a revision key
     public long compaction(MetaKey which) throws IOException {
         var revision = get(Bucket.META, which.bytes());
         if (revision == null) {
@@ -82,7 +82,7 @@ public final class Snapshot implements Closeable {
         return Revision.mainOf(revision);
     }
 
-    /// Whether a compaction was accepted and is not finished.
+    /// Returns whether a compaction is scheduled but not finished.
     public boolean isCompacting() throws IOException {
         return compaction(MetaKey.SCHEDULED_COMPACTION) > compaction(MetaKey.FINISHED_COMPACTION);
     }
@@ -92,12 +92,12 @@ public final class Snapshot implements Closeable {
         return new CorruptionException(tx.path(), -1, what);
     }
 
-    /// Value of a key, null when there is none.
+    /// Returns the value of a key, or null.
     public byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
         return in(bucket.bytes()).get(key);
     }
 
-    /// A cursor before the first key of a bucket.
+    /// Returns a cursor positioned before the first key of a bucket.
     public Cursor cursor(Bucket bucket) throws IOException {
         return cursor(bucket.bytes());
     }
@@ -110,8 +110,8 @@ public final class Snapshot implements Closeable {
         return tx.buckets();
     }
 
-    /// CRC-32C over the name, then every key and value, of every bucket in order; not the meta keys in
-    /// which members with the same data differ.
+    /// Returns the CRC-32C of each bucket's name, keys and values, in order. Skips the meta keys that can differ
+    /// between members with the same data.
     public int hash() throws IOException {
         var crc = new CRC32C();
         for (var name : tx.buckets()) {
@@ -129,15 +129,14 @@ public final class Snapshot implements Closeable {
         return (int) crc.getValue();
     }
 
-    /// Bytes that [#readCopy] comes to.
+    /// Returns the total size of the copy that [#readCopy] reads.
     public long size() {
         return tx.size();
     }
 
-    /// Reads a piece of the whole file as of this snapshot, a bolt file, for those who send at the pace of a
-    /// receiver.
+    /// Reads a chunk of the bolt file as of this snapshot, so that a sender can proceed at the receiver's pace.
     ///
-    /// @return bytes read, -1 at the end
+    /// @return the number of bytes read, or -1 at the end
     public int readCopy(long position, byte[] into, int offset, int length) {
         return tx.readCopy(position, into, offset, length);
     }

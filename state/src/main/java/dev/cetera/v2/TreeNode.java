@@ -12,12 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// A file or directory of the v2 store. Immutable: a change copies the directories above it, so a reader keeps a
 /// consistent version without a lock.
 ///
-/// Users choose how deep the tree is, so nothing here recurses.
+/// Users control the depth of the tree, so no method recurses.
 final class TreeNode {
-    /// A node's objects on the heap, and its field names in a snapshot.
+    /// The heap overhead of a node's objects, plus its field names in a snapshot.
     private static final long NODE_BYTES = 400;
 
-    /// A path or value is on the heap, in the JSON of a snapshot, and in the file image of that snapshot.
+    /// A path or value exists three times: on the heap, in the JSON of a snapshot, and in the file image of that
+    /// snapshot.
     private static final long COPIES = 3;
 
     final String path;
@@ -33,7 +34,7 @@ final class TreeNode {
     /// Null for a file.
     final @Nullable Children children;
 
-    /// The sum of [#bytes(String, String)] over this node and all below it.
+    /// The sum of [#bytes(String, String)] over this node and its descendants.
     final long bytes;
 
     private TreeNode(
@@ -114,9 +115,9 @@ final class TreeNode {
         return new TreeNode(path, createdIndex, modifiedIndex, value, expiration, changed, total);
     }
 
-    /// Returns this root with one directory changed.
+    /// Returns a copy of this root with one directory changed.
     ///
-    /// @param index for the directories on the path that have to be created
+    /// @param index the index for any missing directories that are created on the path
     TreeNode update(V2Path directory, long index, UnaryOperator<TreeNode> change) {
         var ancestors = new ArrayDeque<TreeNode>();
         var node = this;
@@ -132,7 +133,7 @@ final class TreeNode {
         return node;
     }
 
-    /// Visits this node and all below it, parents first.
+    /// Visits this node and its descendants, parents first.
     void walk(Consumer<TreeNode> visitor) {
         var left = new ArrayDeque<TreeNode>();
         left.push(this);
@@ -158,7 +159,7 @@ final class TreeNode {
                 createdIndex);
     }
 
-    /// Rounded up.
+    /// Returns the remaining TTL in seconds, rounded up.
     private long ttlSeconds(Instant now) {
         if (expiration == null) {
             return 0;

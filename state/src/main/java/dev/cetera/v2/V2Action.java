@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What happened to a node.
+/// The action of a v2 event.
 public enum V2Action {
     GET("get"),
     CREATE("create"),
@@ -25,7 +25,7 @@ public enum V2Action {
         this.text = text;
     }
 
-    /// As it stands in JSON.
+    /// Returns the action's name in JSON.
     public String text() {
         return text;
     }

@@ -1,11 +1,11 @@
 package dev.cetera.v2;
 
-/// A refusal, as v2 clients get it.
+/// An error of the v2 API.
 ///
-/// @param detail the "cause" of the answer: mostly the path
-/// @param index  index of the tree when it refused
+/// @param detail the `cause` field of the response, usually the path
+/// @param index the store index at the time of the error
 public record V2Error(Code code, String detail, long index) {
-    /// The codes that etcd sends. Applying a request ends with 100 to 108 only.
+    /// etcd's error codes. Applying a request produces only codes 100 to 108.
     public enum Code {
         KEY_NOT_FOUND(100, "Key not found"),
         COMPARE_FAILED(101, "Compare failed"),

@@ -2,7 +2,7 @@ package dev.cetera.v2;
 
 import java.io.IOException;
 
-/// JSON that isn't the tree it should be. Whoever knows the file says so.
+/// Thrown if v2 store or membership JSON is malformed. A caller that knows the source file adds its name.
 public final class V2FormatException extends IOException {
     private static final long serialVersionUID = 1;
 

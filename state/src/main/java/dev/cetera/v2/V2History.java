@@ -6,13 +6,15 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The latest events, for watchers that come late: a ring. Changed by the applier, under the lock of its [V2Store].
+/// A ring buffer of the latest events, for watches that start at a past index. Modified by the applier, under the lock
+/// of its [V2Store].
 ///
-/// It travels in snapshots, slots and all; Go insists on exactly as many slots as the capacity says.
+/// Snapshots include it with its slot layout; etcd requires exactly as many slots as the stated capacity.
 final class V2History {
     static final int CAPACITY = 1000;
 
-    /// Of the keys and values in all events. It only limits how far back a watch can start, so members may differ.
+    /// The maximum total size of the keys and values in all events. It only limits how far back a watch can start,
+    /// so it may differ between members.
     static final long MAX_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 64);
 
     private final @Nullable V2Event[] slots = new V2Event[CAPACITY];
@@ -45,10 +47,10 @@ final class V2History {
                         + (node.value() == null ? 0 : node.value().length());
     }
 
-    /// Replaces everything.
+    /// Replaces the contents.
     ///
-    /// @param events oldest first; of too many the newest are kept
-    /// @param start  slot of the oldest
+    /// @param events oldest first; if there are too many, the newest are kept
+    /// @param start the slot of the oldest event
     void replace(List<V2Event> events, int start, long newLastIndex) {
         Arrays.fill(slots, null);
         front = Math.floorMod(start, CAPACITY);
@@ -58,7 +60,7 @@ final class V2History {
         lastIndex = newLastIndex;
     }
 
-    /// Oldest first.
+    /// Returns the events, oldest first.
     List<V2Event> events() {
         var events = new ArrayList<V2Event>(size);
         for (int i = 0; i < size; i++) {
@@ -87,13 +89,13 @@ final class V2History {
         return (front + size) % CAPACITY;
     }
 
-    /// Index of the oldest event, 0 for none.
+    /// Returns the index of the oldest event, or 0 if there is none.
     long startIndex() {
         var oldest = slots[front];
         return oldest == null ? 0 : oldest.node().modifiedIndex();
     }
 
-    /// Index of the newest event, 0 for none.
+    /// Returns the index of the newest event, or 0 if there is none.
     long lastIndex() {
         return lastIndex;
     }

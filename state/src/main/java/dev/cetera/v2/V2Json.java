@@ -1,6 +1,6 @@
 package dev.cetera.v2;
 
-/// The tree as JSON, the form in which a raft snapshot carries it and every etcd up to 3.5 reads it.
+/// The JSON format of the v2 store, which raft snapshots carry and every etcd up to 3.5 reads.
 ///
 /// ```
 /// {"Root":NODE,
@@ -12,16 +12,16 @@ package dev.cetera.v2;
 ///          "Children":null}
 /// EVENT = {"action":"set","node":{"key":"/1/a","value":"…",…},"prevNode":{…},"refresh":true}
 /// ```
-/// A directory has an object of children, a file null or nothing; a permanent node has Go's zero time or none.
-/// The array of events is as long as the capacity, with null in unused slots: Go counts on it.
+/// `Children` is an object for a directory, and null or absent for a file. `ExpireTime` is Go's zero time or absent for
+/// a permanent node. etcd requires the event array to be as long as the capacity, with null in unused slots.
 ///
-/// Written in Go's order and escapes; read in any order, names in any case, unknown ones skipped. Neither
-/// direction recurses, since users choose how deep the tree is.
+/// The writer uses Go's field order and escapes. The reader accepts fields in any order, matches names
+/// case-insensitively, and skips unknown ones. Neither recurses, since users control the depth of the tree.
 final class V2Json {
-    /// Where Go's time begins: its way to say "none".
+    /// Go's zero time, which means "no expiration".
     static final String ZERO_TIME = "0001-01-01T00:00:00Z";
 
-    /// Everything that is saved.
+    /// The complete persisted state of the v2 store.
     record State(TreeNode root, V2History history, long index, V2Stats stats) {}
 
     private V2Json() {}
@@ -30,9 +30,9 @@ final class V2Json {
         return new V2JsonWriter().state(state);
     }
 
-    /// Reads what [#write] or a Go member wrote.
+    /// Parses the output of [#write] or of an etcd member.
     ///
-    /// @throws V2FormatException if it isn't such JSON
+    /// @throws V2FormatException if the JSON is malformed
     static State read(byte[] json) throws V2FormatException {
         return V2JsonReader.state(json);
     }

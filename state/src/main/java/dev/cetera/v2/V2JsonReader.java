@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what [V2Json] draws. Used once.
+/// Parses the format described in [V2Json]. Single use.
 ///
-/// As in Go, null stands for "not given" wherever it comes.
+/// As in Go, a null value is treated like an absent field.
 final class V2JsonReader {
     private final JsonReader in;
 
@@ -28,8 +28,8 @@ final class V2JsonReader {
     private final V2Stats stats = new V2Stats();
     private final V2History history = new V2History();
 
-    /// How long the paths of further nodes may be together. Each node has its own path in memory, so a small
-    /// text that nests deeply would need much; whoever writes a tree writes the path of each node, too.
+    /// The remaining budget for the total length of node paths. Each node holds its full path in memory, so a small
+    /// but deeply nested input could exhaust the heap. Valid input fits, because writers emit every node's path.
     private long pathsLeft;
 
     private V2JsonReader(byte[] json) {
@@ -45,7 +45,7 @@ final class V2JsonReader {
         } catch (V2FormatException e) {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException | DateTimeException e) {
-            // The last three are how the JSON library and the parsers below report a value of the wrong kind.
+            // Gson and the number and time parsers report a value of the wrong type with the last three.
             throw new V2FormatException("cannot parse the v2 store: " + e.getMessage(), e);
         }
     }
@@ -69,9 +69,9 @@ final class V2JsonReader {
         return new V2Json.State(root, history, index, stats);
     }
 
-    // ---- nodes ----
+    // Nodes
 
-    /// A node of which not all is read yet.
+    /// A partially parsed node.
     private static final class Open {
         final String path;
         long createdIndex;
@@ -81,7 +81,7 @@ final class V2JsonReader {
         @Nullable
         Instant expiration;
 
-        /// Null until it turns out to be a directory.
+        /// Null unless the node is known to be a directory.
         @Nullable
         List<TreeNode> children;
 
@@ -104,7 +104,7 @@ final class V2JsonReader {
         }
     }
 
-    /// A node and all below it. Where a node stands decides its path; what it says of its path is not needed.
+    /// Parses a node and its descendants. Paths are derived from the position in the tree; the `Path` field is ignored.
     private @Nullable TreeNode tree() throws IOException {
         if (skippedNull()) {
             return null;
@@ -171,7 +171,7 @@ final class V2JsonReader {
         }
     }
 
-    // ---- events ----
+    // Events
 
     private void watcherHub(String name) throws IOException {
         if (!name.equals("eventhistory")) {
@@ -189,7 +189,7 @@ final class V2JsonReader {
         history.replace(queue.oldestFirst(), queue.start(), queue.lastIndex);
     }
 
-    /// The ring as it was saved, whatever its capacity.
+    /// The saved ring buffer, which may have any capacity.
     private final class Queue {
         private final List<@Nullable V2Event> slots = new ArrayList<>();
         private int size;
@@ -224,7 +224,7 @@ final class V2JsonReader {
             return events;
         }
 
-        /// Slots keep their places in a ring of our size.
+        /// Returns the slot of the oldest event. The saved layout is preserved only if the capacity matches.
         int start() {
             return slots.size() == V2History.CAPACITY ? front : 0;
         }
@@ -296,11 +296,11 @@ final class V2JsonReader {
                 node.key, node.value, node.dir, node.expiration, node.ttl, null, node.modifiedIndex, node.createdIndex);
     }
 
-    // ---- values ----
+    // Values
 
     @FunctionalInterface
     private interface Field {
-        /// Reads, or skips, the value of the field with this name in lower case.
+        /// Reads or skips the value of a field, given its name in lowercase.
         void read(String name) throws IOException;
     }
 

@@ -8,9 +8,10 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/// Writes what [V2Json] draws. Used once.
+/// Writes the format described in [V2Json]. Single use.
 final class V2JsonWriter {
-    /// The text is encoded in pieces of about this many characters, so that a large store is not held three times.
+    /// The text is encoded in chunks of about this many characters, so that a large store is not held in memory
+    /// three times.
     private static final int PIECE_CHARS = 64 << 10;
 
     private final List<ByteString> pieces = new ArrayList<>();
@@ -56,7 +57,7 @@ final class V2JsonWriter {
         }
     }
 
-    /// A whole file; of a directory the part before its children, which are left to the caller.
+    /// Writes a file completely, or a directory up to its children, which the caller writes.
     private void node(TreeNode node, ArrayDeque<Iterator<TreeNode>> open) {
         GoJson.quote(out.append("{\"Path\":"), node.path);
         number(",\"CreatedIndex\":", node.createdIndex);
@@ -106,7 +107,7 @@ final class V2JsonWriter {
         out.append(event.refresh() ? ",\"refresh\":true}" : "}");
     }
 
-    /// A node as clients see it; the nodes of events have no children.
+    /// Writes a node in the client format. The nodes of events have no children.
     private void node(V2Node node) {
         GoJson.quote(out.append("{\"key\":"), node.key());
         if (node.value() != null) {

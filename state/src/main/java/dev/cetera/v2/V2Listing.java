@@ -8,8 +8,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.StreamSupport;
 
-/// The result of a read: a node and what is below it, at one index of the store. It refers to the tree instead of
-/// copying it, so a response of any size can be written piece by piece. Immutable.
+/// The result of a read: a node and its descendants at one store index. It references the tree instead of copying it,
+/// so a response of any size can be written in chunks. Immutable.
 public final class V2Listing {
     private final TreeNode node;
     private final int levels;
@@ -53,7 +53,7 @@ public final class V2Listing {
         }
     }
 
-    /// Copies the node with all that the read covers.
+    /// Copies the node and its descendants, down to the depth of the read.
     V2Node copy() {
         var open = new ArrayDeque<Open>();
         open.push(new Open(this));

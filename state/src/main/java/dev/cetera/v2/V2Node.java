@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A node of the tree as clients see it. Immutable.
+/// A v2 store node as clients see it. Immutable.
 ///
-/// @param key        path from the root, namespace included
-/// @param value      null for a directory, and where a deletion is told
+/// @param key the path from the root, including the namespace
+/// @param value null for a directory and in a delete event
 /// @param expiration null for a permanent node
-/// @param ttlSeconds until the expiration, rounded up; 0 for a permanent node
-/// @param nodes      children, sorted by key, hidden ones left out; null where children weren't asked for
+/// @param ttlSeconds the time until the expiration, rounded up; 0 for a permanent node
+/// @param nodes the children sorted by key, without hidden ones; null if they were not requested
 public record V2Node(
         String key,
         @Nullable String value,

@@ -1,6 +1,6 @@
 package dev.cetera.v2;
 
-/// Result of applying one v2 request. Every member reaches the same one.
+/// The result of applying one v2 request. It is the same on every member.
 public sealed interface V2Outcome {
     record Done(V2Event event) implements V2Outcome {}
 
@@ -11,9 +11,10 @@ public sealed interface V2Outcome {
 
     record Refused(V2Error why) implements V2Outcome {}
 
-    /// Applied, and nobody waits for an answer (SYNC).
+    /// The request was applied and has no response (SYNC).
     record Silent() implements V2Outcome {}
 
-    /// A method that no release proposes; nothing changed. The proposer is told `etcdserver: unknown method`.
+    /// The request has a method that no release proposes, and changed nothing. The proposer receives `etcdserver:
+    /// unknown method`.
     record UnknownMethod() implements V2Outcome {}
 }

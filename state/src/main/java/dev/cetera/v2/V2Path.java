@@ -4,12 +4,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// A path of the tree in its one clean form: the names from the root down, none of them empty, `.` or `..`.
-/// Immutable.
+/// A normalized v2 store path: the names from the root down, none of which is empty, `.` or `..`. Immutable.
 record V2Path(List<String> names) {
     private static final V2Path ROOT = new V2Path(List.of());
 
-    /// Reads any text as a path from the root; what would lead above the root is dropped.
+    /// Parses any text as a path from the root. A `..` at the root is ignored.
     static V2Path of(String text) {
         if (isClean(text)) {
             return new V2Path(Arrays.asList(text.substring(1).split("/", -1)));
@@ -37,7 +36,7 @@ record V2Path(List<String> names) {
                 && !text.contains("/.");
     }
 
-    /// The root and the two namespaces can't be changed or removed.
+    /// Returns whether this is the root or one of the two namespaces, which cannot be changed or removed.
     boolean readOnly() {
         return names.isEmpty() || (names.size() == 1 && (names.contains("0") || names.contains("1")));
     }
@@ -55,7 +54,7 @@ record V2Path(List<String> names) {
         return "/" + String.join("/", names);
     }
 
-    /// Path of a child.
+    /// Returns the path of a child.
     static String child(String parent, String name) {
         return parent.equals("/") ? "/" + name : parent + "/" + name;
     }

@@ -17,10 +17,11 @@ public interface V2Reader {
     V2Watcher watch(String path, boolean recursive, boolean stream, long since)
             throws V2Watcher.HistoryClearedException;
 
-    /// Whether the store has keys, users or roles, which etcd 3.6 refuses. The directories for users and roles remain
-    /// when v2 auth is disabled, so only their contents count. This is not counted in the statistics.
+    /// Returns whether the store has keys, users or roles, which etcd 3.6 rejects. The directories for users and
+    /// roles remain when v2 auth is disabled, so only their contents count. This call is not counted in the
+    /// statistics.
     boolean hasUserKeys();
 
-    /// Returns this member's operation counts and number of watchers, under the names and in the order of etcd.
+    /// Returns this member's operation counts and number of watchers, with etcd's names and in etcd's order.
     Map<String, Long> stats();
 }

@@ -3,11 +3,11 @@ package dev.cetera.v2;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/// Counts of what the tree was asked. Each member has its own; they are saved with the tree all the same.
+/// The operation counters of the v2 store. They are local to each member, but are still saved in snapshots.
 /// Thread-safe.
 @SuppressWarnings("EnumOrdinal") // an array index that never leaves this class
 final class V2Stats {
-    /// In the order in which they are saved.
+    /// The counters, in the order in which they are saved.
     enum Counter {
         GETS_SUCCESS("getsSuccess"),
         GETS_FAIL("getsFail"),
@@ -59,7 +59,7 @@ final class V2Stats {
         return counts.get(counter.ordinal());
     }
 
-    /// Sets a counter by its saved name, in any case; other names are ignored.
+    /// Sets a counter by its saved name, given in lowercase. Unknown names are ignored.
     void set(String name, long count) {
         for (var counter : Counter.values()) {
             if (counter.text.toLowerCase(Locale.ROOT).equals(name)) {

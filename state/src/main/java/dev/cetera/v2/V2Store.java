@@ -13,37 +13,35 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The tree. Only the applier changes it; the methods of [V2Reader], [#hasEnded], [#bytes] and [#growth] are for any
-/// thread. Readers use the last published [View]. The lock orders new watchers against events.
+/// The v2 store. Only the applier modifies it; any thread may call the methods of [V2Reader], [#hasEnded], [#bytes] and
+/// [#growth]. Readers use the last published [View]. The lock orders new watchers against events.
 ///
-/// Every successful change raises the index by one and gives it to the changed node; directories that had to
-/// be made on the way get the same one. A refused request changes nothing.
+/// Every successful change increments the index and assigns it to the changed node and to any parent directories that
+/// were created implicitly. A rejected request changes nothing.
 ///
-/// Paths are full ones, namespace included. The root and the two namespaces exist from the start and can't be
-/// changed.
+/// Paths are absolute and include the namespace. The root and the two namespaces always exist and cannot be changed.
 ///
 /// Keys and values are arbitrary bytes, as in Go, held as [RawText]. A snapshot replaces each byte that is not UTF-8
 /// with U+FFFD, also as in Go.
 public final class V2Store implements V2Reader {
-    /// How much of a directory a read shows.
+    /// How much of a directory a read returns.
     public enum Depth {
-        /// Its children.
+        /// Its direct children.
         CHILDREN,
-        /// Everything below it.
+        /// All its descendants.
         TREE
     }
 
     /// Namespace of the cluster's own keys.
     public static final String CLUSTER = "/0";
 
-    /// Namespace of the users' keys.
+    /// Namespace of the client keys.
     public static final String KEYS = "/1";
 
     /// Namespace of the users and roles of v2 auth.
     public static final String AUTH = "/2";
 
-    /// A new node that should have expired before this moment is permanent: such a time is a client's way to
-    /// say "none".
+    /// A new node whose expiration is before this time is permanent; clients use such a time to mean "no expiration".
     private static final Instant EARLIEST_EXPIRATION = Instant.parse("2000-01-01T00:00:00Z");
 
     /// The lifetime of a written node.
@@ -58,7 +56,7 @@ public final class V2Store implements V2Reader {
         }
     }
 
-    /// What a path leads to.
+    /// The result of a path lookup.
     private sealed interface Found {
         record Node(TreeNode node) implements Found {}
 
@@ -86,8 +84,8 @@ public final class V2Store implements V2Reader {
 
     private volatile View view = new View(emptyTree(), 0);
 
-    /// Every node with an expiration, the next to expire first. Invariant: exactly those of the tree, by
-    /// path and expiration; the children of a directory in this set may be out of date.
+    /// All nodes with an expiration, earliest first. Invariant: their paths and expirations match the tree exactly,
+    /// but the children of a directory in this set may be stale.
     private final NavigableSet<TreeNode> expirations = new ConcurrentSkipListSet<>(
             Comparator.comparing(V2Store::expirationOf).thenComparing(node -> node.path));
 
@@ -96,7 +94,7 @@ public final class V2Store implements V2Reader {
     private final WatcherHub watchers = new WatcherHub();
     private final Object lock = new Object();
 
-    /// An empty tree: both namespaces, index 0.
+    /// Creates an empty store with both namespaces, at index 0.
     public V2Store() {}
 
     static TreeNode emptyTree() {
@@ -107,14 +105,14 @@ public final class V2Store implements V2Reader {
         return node.expiration == null ? Instant.MAX : node.expiration;
     }
 
-    // ---- requests ----
+    // Requests
 
-    /// Applies a request as it stands in the log.
+    /// Applies a request from the log.
     ///
-    /// Attributes of members and the cluster's version come as requests too, but they belong to
-    /// `dev.cetera.cluster`, which is to be asked first.
+    /// Requests that set member attributes or the cluster version belong to `dev.cetera.cluster`, which must see
+    /// each request first.
     ///
-    /// @param nowUnixNanos for the time to live in answers and in the history of events; never decides anything
+    /// @param nowUnixNanos used only for the TTLs in responses and in the event history; never affects the outcome
     public V2Outcome apply(Request request, long nowUnixNanos) {
         var now = instant(nowUnixNanos);
         return switch (request.getMethod()) {
@@ -161,7 +159,7 @@ public final class V2Store implements V2Reader {
 
     private enum Removal {
         FILE,
-        /// Or a file.
+        /// An empty directory or a file.
         EMPTY_DIRECTORY,
         TREE
     }
@@ -186,13 +184,13 @@ public final class V2Store implements V2Reader {
         return Instant.ofEpochSecond(0, unixNanos);
     }
 
-    /// A new name below a directory, later than all before it.
+    /// Returns the path of a new in-order key in a directory, which sorts after all earlier ones.
     private V2Path inOrder(String directory) {
         return V2Path.of(directory + "/"
                 + "%20s".formatted(Long.toUnsignedString(index() + 1)).replace(' ', '0'));
     }
 
-    // ---- the cluster's own use: permanent files ----
+    // Permanent files for cluster metadata
 
     /// Creates or replaces a permanent file.
     public V2Outcome set(String path, String value) {
@@ -209,12 +207,12 @@ public final class V2Store implements V2Reader {
         return update(V2Path.of(path), value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
-    /// Deletes a file, or a directory with everything below it.
+    /// Deletes a file, or a directory recursively.
     public V2Outcome delete(String path) {
         return delete(V2Path.of(path), Removal.TREE, Instant.EPOCH);
     }
 
-    // ---- reading ----
+    // Reads
 
     @Override
     public boolean hasUserKeys() {
@@ -275,8 +273,8 @@ public final class V2Store implements V2Reader {
         return all;
     }
 
-    /// Estimates the heap that the keys, users and roles need, including their share of a snapshot. The membership is
-    /// not counted, and the history has its own bound.
+    /// Estimates the heap usage of the keys, users and roles, including their share of a snapshot. The membership
+    /// is not counted, and the history has its own bound.
     public long bytes() {
         var root = view.root;
         var cluster = root.child(CLUSTER.substring(1));
@@ -304,17 +302,17 @@ public final class V2Store implements V2Reader {
                 : Math.max(0, TreeNode.bytes(pathLength + valueLength) - node.bytes);
     }
 
-    /// Whether a directory has children. Unlike a read, this includes hidden ones.
+    /// Returns whether a directory has children. Unlike a read, this includes hidden ones.
     public boolean hasChildren(String path) {
         return find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren();
     }
 
-    /// One more with each change of any key.
+    /// Returns the store index, which each change increments.
     public long index() {
         return view.index;
     }
 
-    /// Whether the time of some key is over: then the leader proposes a [#sync]. For any thread.
+    /// Returns whether any key has expired, in which case the leader proposes a [#sync]. Thread-safe.
     public boolean hasEnded(long nowUnixNanos) {
         var next = expirations.iterator();
         return next.hasNext() && !expirationOf(next.next()).isAfter(instant(nowUnixNanos));
@@ -324,7 +322,7 @@ public final class V2Store implements V2Reader {
         return view.find(path);
     }
 
-    // ---- writing ----
+    // Writes
 
     private V2Outcome create(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
         return counted(V2Action.CREATE, tryCreate(path, kind, value, ttl, now));
@@ -363,8 +361,7 @@ public final class V2Store implements V2Reader {
         };
     }
 
-    /// Puts a new node in its place, making the directories above it, which are known not to be blocked by a
-    /// file.
+    /// Writes a new node and creates its missing parent directories. The caller has checked that no ancestor is a file.
     private V2Outcome write(
             V2Action action, V2Path path, Kind kind, String value, Ttl ttl, @Nullable TreeNode replaced, Instant now) {
         long index = index() + 1;
@@ -423,8 +420,8 @@ public final class V2Store implements V2Reader {
         };
     }
 
-    /// Changes a node in its place. A directory has only a life to change, and keeps its index although the
-    /// tree's rises.
+    /// Updates an existing node. For a directory only the TTL changes, and its modified index stays the same
+    /// although the store index increases.
     private V2Outcome overwrite(V2Action action, TreeNode node, String value, Ttl ttl, Instant now) {
         var changed = node.isDirectory()
                 ? node
@@ -464,7 +461,7 @@ public final class V2Store implements V2Reader {
                 });
     }
 
-    /// Deletes everything whose time ended at or before the given moment.
+    /// Deletes all nodes that expire at or before the given time.
     public void expire(long cutoffUnixNanos) {
         var cutoff = instant(cutoffUnixNanos);
         while (!expirations.isEmpty() && !expirationOf(expirations.first()).isAfter(cutoff)) {
@@ -491,10 +488,10 @@ public final class V2Store implements V2Reader {
                 node.hasChildren() ? path -> before.find(V2Path.of(path)) instanceof Found.Node : null);
     }
 
-    // ---- comparing and answering ----
+    // Comparisons and results
 
-    /// A file that has the index and the value that the request asks for; 0 and an empty value ask for
-    /// nothing.
+    /// Finds a file that matches the request's previous index and value. An index of 0 and an empty value match
+    /// anything.
     private Found findMatching(V2Path path, Request request) {
         var found = find(path);
         if (!(found instanceof Found.Node(var node))) {
@@ -547,19 +544,19 @@ public final class V2Store implements V2Reader {
         return new V2Error(code, detail, index());
     }
 
-    // ---- what to propose ----
+    // Proposals
 
-    /// The request that deletes, on all members alike, what has ended by the leader's clock.
+    /// Returns the SYNC request, which makes all members delete the keys that have expired by the leader's clock.
     ///
-    /// @param requestId nobody waits under it
+    /// @param requestId the request ID, on which no proposer waits
     public static Request sync(long requestId, long nowUnixNanos) {
         return request(requestId, "SYNC").setTime(nowUnixNanos).build();
     }
 
-    /// A request with nothing in it yet but its method. Go never leaves a field out, and other members tell a v2
-    /// request by fields that a v3 request can't have: so they are all set.
+    /// Returns a request with only its ID and method filled in. All non-optional fields are set explicitly: Go
+    /// never omits them, and members recognize a v2 request by fields that a v3 request cannot have.
     ///
-    /// @param requestId under which the proposer waits
+    /// @param requestId the ID on which the proposer waits
     public static Request.Builder request(long requestId, String method) {
         return Request.newBuilder()
                 .setID(requestId)
@@ -579,17 +576,17 @@ public final class V2Store implements V2Reader {
                 .setStream(false);
     }
 
-    // ---- snapshots ----
+    // Snapshots
 
-    /// The whole state as a raft snapshot carries it.
+    /// Encodes the whole state for a raft snapshot.
     public byte[] save() {
         return V2Json.write(new V2Json.State(view.root, history, view.index, stats));
     }
 
-    /// Replaces the whole state by a saved one; unchanged if that can't be read. Nothing expires by it. All
-    /// watchers end, because they may have missed events.
+    /// Replaces the whole state with a saved one, or leaves it unchanged if that is malformed. Expires no keys.
+    /// Ends all watchers, because they may have missed events.
     ///
-    /// @throws V2FormatException if the bytes aren't JSON, or not of such a tree
+    /// @throws V2FormatException if the bytes are not the JSON of a v2 store
     public void recover(byte[] json) throws V2FormatException {
         var state = V2Json.read(json);
         var root = state.root().withExpiration(null);

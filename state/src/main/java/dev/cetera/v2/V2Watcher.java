@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class V2Watcher implements AutoCloseable {
-    /// The requested index is older than the history.
+    /// Thrown if the requested index is older than the history.
     public static final class HistoryClearedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -67,8 +67,8 @@ public final class V2Watcher implements AutoCloseable {
         return startIndex;
     }
 
-    /// Sets what runs when the empty queue gets an event or the watcher ends. It runs on the applier and must not
-    /// block. Events that are already queued do not trigger it.
+    /// Sets the listener that runs when the queue becomes non-empty or the watcher ends. It runs on the applier and
+    /// must not block. Events that are already queued do not trigger it.
     public void onChange(Runnable newListener) {
         listener = newListener;
     }
@@ -87,8 +87,8 @@ public final class V2Watcher implements AutoCloseable {
         return ended && unread.isEmpty();
     }
 
-    /// Queues an event, and returns whether the watcher wants more. The queue is bounded like the history, so it
-    /// rarely holds an event that the history has dropped.
+    /// Queues an event, and returns whether the watcher accepts more. The queue has the same bounds as the history,
+    /// so it rarely holds an event that the history has dropped.
     boolean offer(V2Event event) {
         boolean wake;
         boolean more;

@@ -17,7 +17,7 @@ final class WatcherHub {
         return size;
     }
 
-    /// Gives a new watcher its events from the history, and registers it if it wants more.
+    /// Delivers the matching events from the history to a new watcher, and registers it if it accepts more.
     void add(V2Watcher watcher, V2History history) {
         if (Long.compareUnsigned(watcher.since, history.lastIndex()) <= 0) {
             for (var event : history.events()) {

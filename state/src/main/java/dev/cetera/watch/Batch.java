@@ -3,8 +3,7 @@ package dev.cetera.watch;
 import dev.cetera.mvcc.Changes;
 import java.util.List;
 
-/// All changes of one revision, in the order in which they were made. Immutable but for the wire forms of its
-/// changes.
+/// All changes of one revision, in order of execution. Immutable, except for the cached encodings of its changes.
 final class Batch {
     private final long revision;
     private final List<Change> changes;
@@ -31,7 +30,7 @@ final class Batch {
         return changes;
     }
 
-    /// Bytes that this batch holds on to, roughly.
+    /// Returns the estimated heap size retained by this batch.
     long weight() {
         return weight;
     }

@@ -8,16 +8,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// One page of the past for the watchers of one stream that are behind: from the earliest revision that any of
-/// them needs, as far as the limits allow. Watchers that watch the same from the same revision share one group,
-/// and so one encoding. What lies before the first change that concerns any of them is not read, however long it
-/// is: after a restart thousands of streams take up the watch of keys that hardly ever change.
+/// One page of history for the unsynced watchers of one stream, from the earliest revision that any of them needs, up
+/// to the limits. Watchers with the same range, filter and next revision share a group, and thus one encoding.
+/// Revisions before the first change that affects any of them are skipped, however many there are: after a restart,
+/// thousands of streams resume watches on keys that rarely change.
 ///
-/// Passed from hand to hand: the hub makes it, any one thread calls [#read], the hub takes it back
-/// ([WatchHub#caughtUp]). A page is only an offer: until the hub hands it to the outlet no watcher has moved, so it
-/// may be dropped at any time.
+/// Ownership passes between threads: the hub creates the page, any one thread calls [#read], and the hub takes it back
+/// in [WatchHub#caughtUp]. No watcher advances until the hub delivers the page, so it may be dropped at any time.
 public final class CatchUp {
-    /// Watchers of one stream that need the same.
+    /// The watchers of one stream that need the same events.
     static final class Group {
         final WatcherGroup interest;
         final long next;
@@ -58,15 +57,15 @@ public final class CatchUp {
     private final long from;
     /// The last revision that the page may cover.
     private final long to;
-    /// The last one that may be read for it.
+    /// The last revision that may be read for this page.
     private final long last;
 
-    // ---- results of read ----
+    // Results of read()
     private long end;
     private long compacted;
     private long bytes;
 
-    /// @param room see [EventBudget]
+    /// @param room the page's [EventBudget], in bytes
     CatchUp(WatchStream stream, EventRing ring, HistorySource historySource, WatchLimits limits, long to, long room) {
         this.stream = stream;
         this.ring = ring;
@@ -74,7 +73,7 @@ public final class CatchUp {
         this.limits = limits;
         this.room = room;
         this.eventBudget = new EventBudget(room);
-        // In the order of the watchers, so that one seed of a simulation always has the same order of responses.
+        // Keeps the watchers' order, so that a simulation seed always produces the same order of responses.
         Map<GroupKey, Group> byNeed = new LinkedHashMap<>();
         long earliest = Long.MAX_VALUE;
         for (var watcher : stream.behind) {
@@ -91,7 +90,7 @@ public final class CatchUp {
         this.end = earliest - 1;
     }
 
-    /// Reads the page. May block on the disk.
+    /// Reads the page. May block on disk I/O.
     public void read() throws IOException {
         var wanting = new KeyMatcher<Group>();
         for (var group : groups) {
@@ -114,8 +113,8 @@ public final class CatchUp {
         }
     }
 
-    /// The last revision before the first one that may change something for anybody here. What the ring holds is
-    /// read as fast as this is found out.
+    /// Returns the last revision before the first one that may affect any group. Not worth calling for revisions in
+    /// the ring, which are just as fast to read.
     private long quietUntil() {
         int keys = limits.pageKeys() / groups.size();
         long change = to + 1;
@@ -181,12 +180,12 @@ public final class CatchUp {
         return groups;
     }
 
-    /// The last revision that the page covers; the one before the first when it covers none.
+    /// Returns the last revision that the page covers, or the one before its start if it covers none.
     long end() {
         return end;
     }
 
-    /// Positive when the page could not be read because of a compaction at this revision.
+    /// Returns the compact revision if a compaction prevented reading the page, otherwise 0.
     long compacted() {
         return compacted;
     }

@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.lang.ref.WeakReference;
 import org.jspecify.annotations.Nullable;
 
-/// One key's change, and the wire forms of it that have been asked for.
+/// One change of one key, with its cached wire encodings.
 ///
-/// Shared: the change itself is immutable; its two forms are made on first use and published through volatile
-/// fields (two threads may both make one, with equal content). The one with the previous value holds on to that, which
-/// no [#weight] foresees: it is kept for as long as somebody is sent it.
+/// Thread-safe: the change is immutable, and its two encodings are created lazily and published through volatile fields
+/// (a race creates equal copies). The encoding with the previous value retains memory that [#weight] does not count, so
+/// it is held weakly and lives only while it is being sent.
 final class Change {
     private final Event.Type type;
     private final KeyValue kv;
@@ -36,13 +36,13 @@ final class Change {
         return key;
     }
 
-    /// Bytes that this change holds on to, roughly.
+    /// Returns the estimated heap size retained by this change.
     long weight() {
         return 96L + key.length + kv.encoded().length;
     }
 
-    /// The form of this change that a view shows. What was before is not told once it is compacted, whether or not
-    /// somebody still has it: else it would depend on the garbage collector.
+    /// Returns the encoding of this change for a filter. A compacted previous value is omitted even if it is still
+    /// cached; otherwise the result would depend on the garbage collector.
     EncodedEvent encoded(EventFilter eventFilter, HistorySource historySource) throws IOException {
         return eventFilter.previous() && kv.modRevision() > historySource.compacted()
                 ? withPrevious(historySource)

@@ -6,11 +6,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
-/// One entry of `WatchResponse.events`, ready for the wire: its tag and length, the store's own key-value
-/// bytes, and the previous key-value where asked for. Made once and shared by everyone who is sent it.
-/// Immutable.
+/// One wire-encoded entry of `WatchResponse.events`: its tag and length, the store's own key-value bytes, and the
+/// previous key-value if requested. Encoded once and shared by all recipients. Immutable.
 ///
-///     5a len [08 01 if a deletion] 12 len <key-value> [1a len <previous>]
+/// ```
+/// 5a len [08 01 if a deletion] 12 len <key-value> [1a len <previous>]
+/// ```
 final class EncodedEvent {
     private static final byte RESPONSE_EVENTS = 11 << 3 | 2;
     private static final byte TYPE = 1 << 3;
@@ -71,7 +72,7 @@ final class EncodedEvent {
         return (Integer.SIZE - Integer.numberOfLeadingZeros(value | 1) + 6) / 7;
     }
 
-    /// Writes a varint and answers the position behind it.
+    /// Writes a varint and returns the position after it.
     private static int putVarint(byte[] into, int from, int value) {
         int at = from;
         int rest = value;

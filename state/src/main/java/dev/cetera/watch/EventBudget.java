@@ -10,7 +10,7 @@ final class EventBudget {
         this.left = bytes;
     }
 
-    /// Takes so many bytes, or none when they are not there.
+    /// Reserves bytes. Returns false and reserves nothing if they are not available.
     boolean tryTake(long bytes) {
         if (bytes > left) {
             return false;
@@ -23,7 +23,7 @@ final class EventBudget {
         left += bytes;
     }
 
-    /// For the next round.
+    /// Resets the budget for the next round.
     void renew(long bytes) {
         left = bytes;
     }

@@ -10,9 +10,9 @@ final class EventCollector {
     /// The state of the collected events.
     enum Status {
         KEPT,
-        /// Others, or earlier revisions, have taken what there was: they may come later, by themselves.
+        /// Other watchers or earlier revisions used up the budget. The events can be retried separately.
         POSTPONED,
-        /// One revision has more than a response may.
+        /// A single revision exceeds the maximum response size.
         TOO_MUCH
     }
 
@@ -21,12 +21,13 @@ final class EventCollector {
     private long firstRevision;
     private long lastRevision;
     private long bytes;
-    /// Of the budget.
+    /// The bytes reserved from the budget.
     private long taken;
 
-    /// Adds a change as a view shows it, while all of them come to no more than `most` bytes and the budget lasts.
+    /// Adds a change in the encoding for the filter, as long as the total stays within the size limit and the
+    /// budget.
     ///
-    /// @return bytes that it takes beside the change itself
+    /// @return the bytes that the event uses in addition to the change itself
     long add(Change change, EventFilter eventFilter, HistorySource historySource, long most, EventBudget eventBudget)
             throws IOException {
         if (status != Status.KEPT) {
@@ -57,7 +58,7 @@ final class EventCollector {
         taken = 0;
     }
 
-    /// Whether nothing has been added.
+    /// Returns whether nothing has been added.
     boolean isEmpty() {
         return bytes == 0;
     }
@@ -66,12 +67,12 @@ final class EventCollector {
         return status;
     }
 
-    /// The revision with which they became too long; [WatchStream#NOWHERE] when they are kept.
+    /// Returns the revision at which the events became too large, or [WatchStream#NOWHERE] if they are kept.
     long tooLongAt() {
         return status == Status.KEPT ? WatchStream.NOWHERE : lastRevision;
     }
 
-    /// Gives away what there is, and begins anew.
+    /// Returns the collected events and resets the collector.
     Events take() {
         var all = events.isEmpty() ? Events.NONE : new Events(events);
         events.clear();

@@ -4,14 +4,13 @@ import dev.cetera.mvcc.Changes;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/// The most recent revisions' changes, bounded in number and in bytes. The newest batch is always kept,
-/// whatever its size.
+/// The changes of the most recent revisions, bounded by count and by size. The newest batch is always kept, regardless
+/// of its size.
 ///
-/// Shared: one thread appends (the applier), any thread reads; neither ever waits. Revisions are consecutive,
-/// so revision r lives in slot r mod size, and a reader tells by the batch it finds there whether r is still
-/// held.
+/// The applier appends and any thread may read; neither blocks. Revisions are consecutive, so revision r is in slot r
+/// mod size, and a reader checks the revision of the batch in that slot to see whether r is still present.
 public final class EventRing {
-    /// Some seconds of a busy member's changes, and a bound on the heap for when they are large.
+    /// Holds a few seconds of a busy member's changes. The byte limit below bounds the heap if they are large.
     private static final int DEFAULT_REVISIONS = 8192;
 
     private static final long DEFAULT_BYTES = bytesFor(Runtime.getRuntime().maxMemory());
@@ -20,31 +19,31 @@ public final class EventRing {
     private final int mask;
     private final long maxBytes;
 
-    // ---- the appending thread only ----
+    // State confined to the appending thread
     private long bytes;
-    /// Lowest revision held; newest + 1 when empty.
+    /// The lowest revision in the ring; `newest + 1` if it is empty.
     private long oldest;
 
-    /// Highest revision appended. Written after its slot, so whoever sees it finds the batch (or a later one
-    /// in its place).
+    /// The highest revision appended. Written after its slot, so a reader that sees it finds that batch or a later
+    /// one in the slot.
     private volatile long newest;
 
-    /// What a member with such a heap keeps in its ring. Watchers that need more read it from the store.
+    /// Returns the ring's byte limit for a given heap size. Watchers that need older changes read them from the store.
     public static long bytesFor(long heapBytes) {
         return Math.min(64L << 20, heapBytes / 16);
     }
 
-    /// A ring of the size that suits a member.
+    /// Creates a ring with the default limits.
     ///
     /// @param revision the store's current revision; the first batch is the next one
     public EventRing(long revision) {
         this(DEFAULT_REVISIONS, DEFAULT_BYTES, revision);
     }
 
-    /// A ring of a size of one's own.
+    /// Creates a ring with the given limits.
     ///
-    /// @param size     revisions held at most, a power of two
-    /// @param maxBytes bound on what they hold in memory
+    /// @param size the maximum number of revisions, a power of two
+    /// @param maxBytes the maximum heap size of their changes
     /// @param revision the store's current revision; the first batch is the next one
     public EventRing(int size, long maxBytes, long revision) {
         if (size <= 0 || Integer.bitCount(size) != 1) {
@@ -57,10 +56,10 @@ public final class EventRing {
         this.oldest = revision + 1;
     }
 
-    /// Takes the changes of the next revision. The store must already show that revision to readers, and
-    /// nobody may have been told of it.
+    /// Appends the changes of the next revision. The revision must already be visible in the store, and must not
+    /// have been reported to any client yet.
     ///
-    /// @throws IllegalStateException when the revision is not the next one
+    /// @throws IllegalStateException if the revision is not the next one
     public void append(Changes changes) {
         var batch = new Batch(changes);
         long revision = batch.revision();
@@ -78,10 +77,10 @@ public final class EventRing {
         newest = revision;
     }
 
-    /// Lets go of what is older than anybody needs, but for a sixteenth of the ring's size: a watch often begins a
-    /// little in the past. For the appending thread.
+    /// Drops the revisions that no watcher needs, but keeps a sixteenth of the ring's size, because watches often
+    /// start slightly in the past. Must be called on the appending thread.
     ///
-    /// @param needed the first revision that is
+    /// @param needed the first revision that is still needed
     public void trim(long needed) {
         long first = Math.min(needed - 1 - (mask >> 4), newest);
         while (oldest < first) {
@@ -89,7 +88,7 @@ public final class EventRing {
         }
     }
 
-    /// Starts afresh behind `revision`, when the store's content has been replaced as a whole.
+    /// Empties the ring and continues after `revision`. Called when the store's contents have been replaced.
     public void restart(long revision) {
         while (oldest <= newest) {
             dropOldest();
@@ -102,7 +101,7 @@ public final class EventRing {
         return newest;
     }
 
-    /// The batch of a revision, or null when it is no longer held or not yet there.
+    /// Returns the batch of a revision, or null if it was dropped or has not been appended yet.
     @Nullable
     Batch get(long revision) {
         var batch = slots.getAcquire(slot(revision));

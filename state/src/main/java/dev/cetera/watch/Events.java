@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The events of one response, in order, encoded; one value shared by all watchers that are sent the same.
+/// The encoded events of one response, in order. One instance is shared by all watchers that receive the same events.
 /// Immutable.
 public final class Events {
-    /// Arrays from this length on are shared, and not copied, by all who are sent them: an event may have
-    /// thousands of watchers, and what their clients have not taken yet is in memory.
+    /// Arrays of at least this length are shared among recipients instead of copied: an event may have thousands of
+    /// watchers, and unsent responses stay in memory.
     public static final int SHARED_BYTES = 16 << 10;
 
     static final Events NONE = new Events(List.of());
@@ -19,10 +19,10 @@ public final class Events {
     private final List<EncodedEvent> list;
     private final long size;
 
-    /// What [#writeTo] writes when it is much, made on first use; two threads may both make it, with equal content.
+    /// The arrays that [#writeTo] writes for a large response. Created lazily; a race creates equal copies.
     private volatile @Nullable List<byte[]> joined;
 
-    /// Of [#split], likewise.
+    /// The result of [#split], cached in the same way.
     private volatile @Nullable List<Events> parts;
 
     Events(List<EncodedEvent> list) {
@@ -42,14 +42,14 @@ public final class Events {
         return list.isEmpty();
     }
 
-    /// Bytes of the encoded `events` fields.
+    /// Returns the size of the encoded `events` fields in bytes.
     public long size() {
         return size;
     }
 
-    /// Writes the repeated field `events` of a `WatchResponse`. Where that is long, almost all of it comes in
-    /// arrays of [#SHARED_BYTES] and more, also if each event is small. They never change, and are the same ones
-    /// each time.
+    /// Writes the repeated field `events` of a `WatchResponse`. A large response is written almost entirely in
+    /// arrays of at least [#SHARED_BYTES], even if each event is small. The arrays are immutable and are the same
+    /// on every call.
     public void writeTo(OutputStream out) throws IOException {
         if (size < SHARED_BYTES) {
             for (var event : list) {
@@ -75,9 +75,9 @@ public final class Events {
         return made;
     }
 
-    /// The same events in parts that each stay below `limit` bytes, except that a part has at least one event.
+    /// Splits the events into fragments below `limit` bytes each, but with at least one event per fragment.
     ///
-    /// @param limit the same each time
+    /// @param limit must be the same on every call, because the result is cached
     List<Events> split(long limit) {
         var made = parts;
         if (made == null) {
@@ -104,9 +104,9 @@ public final class Events {
         return parts;
     }
 
-    /// Leaves large arrays as they are, and puts small ones together. Confined.
+    /// Passes large arrays through and concatenates small ones. Not thread-safe.
     private static final class Joiner extends OutputStream {
-        /// Of small ones in one.
+        /// The target size of a concatenated array.
         private static final int JOINED_BYTES = 64 << 10;
 
         private final List<byte[]> arrays = new ArrayList<>();

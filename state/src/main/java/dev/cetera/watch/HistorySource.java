@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The read access to the store that watches need. Thread-safe; no call waits for the applier or blocks it.
 public interface HistorySource {
-    /// The revision up to which the store is compacted; zero or less when it never was.
+    /// Returns the store's compact revision; zero or less if it was never compacted.
     long compacted();
 
-    /// As [Store#history].
+    /// See [Store#history].
     Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException;
 
-    /// As [dev.cetera.mvcc.View#firstChange], of the newest view.
+    /// Like [dev.cetera.mvcc.View#firstChange], on the latest view.
     long firstChange(KeyRange range, long fromRevision, int mostKeys);
 
-    /// The version of a key just before the given one; null when there was none or it is compacted.
+    /// Returns the version of a key that precedes the given one; null if there was none or it is compacted.
     @Nullable
     KeyValue before(KeyValue kv) throws IOException;
 

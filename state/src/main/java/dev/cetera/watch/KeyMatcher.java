@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Finds everything whose range contains a key: single keys by hash, ranges by [RangeTree]. Confined.
+/// Finds all items whose range contains a key, using a hash map for single keys and a [RangeTree] for ranges. Not
+/// thread-safe.
 final class KeyMatcher<T> {
-    /// Comparable, because clients choose the keys: many of one hash are found by their order.
+    /// Comparable, so that the hash map stays fast if clients choose colliding keys.
     private record Key(byte[] bytes) implements Comparable<Key> {
         @Override
         public int compareTo(Key other) {
@@ -42,7 +43,7 @@ final class KeyMatcher<T> {
         }
     }
 
-    /// Of what was added.
+    /// Removes an item, which must have been added with this range.
     void remove(KeyRange range, T item) {
         size--;
         if (range.isSingle()) {

@@ -3,15 +3,15 @@ package dev.cetera.watch;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that a watch covers: one key, a half-open interval, or everything from a key on; in unsigned byte
-/// order. Immutable; equal by content.
+/// The keys that a watch covers, in unsigned byte order: a single key, a half-open interval, or all keys from a given
+/// key on. Immutable, with value equality.
 public final class KeyRange {
     private static final byte[] FIRST_KEY = {0};
     private static final byte[] NO_END = {};
     private static final byte[] OPEN_END = {0};
 
     private final byte[] from;
-    /// Exclusive; null is no end at all.
+    /// The exclusive end; null if there is none.
     private final byte @Nullable [] to;
     private final boolean single;
 
@@ -21,8 +21,8 @@ public final class KeyRange {
         this.single = single;
     }
 
-    /// A range as a request writes it: an empty key is the first possible key, an empty `rangeEnd` means the
-    /// key alone, a `rangeEnd` of one zero byte means all keys from `key` on.
+    /// Creates a range from request fields. An empty key means the smallest possible key, an empty `rangeEnd` means
+    /// the single key, and a `rangeEnd` of one zero byte means all keys from `key` on.
     public static KeyRange of(byte[] key, byte[] rangeEnd) {
         var from = key.length == 0 ? FIRST_KEY : key;
         if (rangeEnd.length == 0) {
@@ -32,17 +32,17 @@ public final class KeyRange {
         return new KeyRange(from, open ? null : rangeEnd, false);
     }
 
-    /// The first key, as a request writes it.
+    /// Returns the first key, in request format.
     public byte[] key() {
         return from;
     }
 
-    /// The end, as a request writes it.
+    /// Returns the range end, in request format.
     public byte[] rangeEnd() {
         return single ? NO_END : to == null ? OPEN_END : to;
     }
 
-    /// Whether no key can be in it.
+    /// Returns whether the range contains no keys.
     public boolean isEmpty() {
         return to != null && Arrays.compareUnsigned(from, to) >= 0;
     }
@@ -66,7 +66,7 @@ public final class KeyRange {
         return to;
     }
 
-    /// Whether `key` lies before `end`, where null is the end beyond all keys.
+    /// Returns whether `key` is before `end`. A null `end` is after all keys.
     static boolean before(byte[] key, byte @Nullable [] end) {
         return end == null || Arrays.compareUnsigned(key, end) < 0;
     }

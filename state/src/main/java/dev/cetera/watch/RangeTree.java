@@ -7,10 +7,11 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Items by key range, answering which ranges contain a key: a treap ordered by (from, to) whose nodes know
-/// the furthest end below them, so that a search skips every subtree that ends before the key. Confined.
+/// An interval tree that finds the items whose range contains a key. It is a treap ordered by (from, to). Each node
+/// stores the maximum end in its subtree, so a search skips every subtree that ends before the key. Not thread-safe.
 final class RangeTree<T> {
-    /// Not to be foreseen: clients choose the ranges and their order, and could make a list of the tree.
+    /// Must be unpredictable: clients choose the ranges and their order, and could otherwise degrade the tree to a
+    /// list.
     private final SplittableRandom priorities = new SplittableRandom();
     private @Nullable Node<T> root;
 
@@ -24,7 +25,7 @@ final class RangeTree<T> {
 
         @Nullable
         Node<T> right;
-        /// The furthest end in this subtree; null is no end.
+        /// The maximum end in this subtree; null if unbounded.
         byte @Nullable [] furthest;
 
         Node(KeyRange range, long priority) {
@@ -129,7 +130,7 @@ final class RangeTree<T> {
         while (node != null && KeyRange.before(key, node.furthest)) {
             match(node.left, key, found);
             if (Arrays.compareUnsigned(node.range.from(), key) > 0) {
-                return; // and so does everything to the right
+                return; // this range and all to its right start after the key
             }
             if (KeyRange.before(key, node.range.to())) {
                 node.items.forEach(found);

@@ -1,10 +1,10 @@
 package dev.cetera.watch;
 
-/// One `WatchResponse`, but for the part of its header that names the member. Immutable.
+/// One `WatchResponse`, without the header fields that identify the member. Immutable.
 ///
-/// @param revision        of the header
-/// @param compactRevision zero unless the watch ended because its next revision is compacted
-/// @param fragment        whether more of the same response follows
+/// @param revision the header's revision
+/// @param compactRevision zero unless the watch was canceled because its next revision is compacted
+/// @param fragment whether more fragments of the same response follow
 public record Response(
         long revision,
         long watchId,
@@ -14,7 +14,7 @@ public record Response(
         String cancelReason,
         boolean fragment,
         Events events) {
-    /// The watch id of a refused creation, and of an answer that concerns all watchers of a stream.
+    /// The watch ID of a rejected create request, and of a response that applies to all watchers of a stream.
     public static final long NO_WATCH = -1;
 
     static Response created(long watchId, long revision) {

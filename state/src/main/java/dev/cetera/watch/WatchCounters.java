@@ -2,7 +2,7 @@ package dev.cetera.watch;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// What watching has to tell its metrics. Shared: the hub's thread counts, any thread reads.
+/// The counters behind the watch metrics. Updated on the hub's thread, and readable from any thread.
 public final class WatchCounters {
     final LongAdder streams = new LongAdder();
     final LongAdder watchers = new LongAdder();
@@ -10,12 +10,11 @@ public final class WatchCounters {
     final LongAdder events = new LongAdder();
     final LongAdder watcherBytes = new LongAdder();
 
-    /// Open streams.
+    /// Returns the number of open streams.
     public long streams() {
         return streams.sum();
     }
 
-    /// Watchers of all streams.
     /// Returns the estimated heap usage of all watchers.
     public long watcherBytes() {
         return watcherBytes.sum();
@@ -25,12 +24,12 @@ public final class WatchCounters {
         return watchers.sum();
     }
 
-    /// Watchers that are behind.
+    /// Returns the number of unsynced watchers.
     public long slowWatchers() {
         return slowWatchers.sum();
     }
 
-    /// Events handed to streams since the start.
+    /// Returns the total number of events sent to streams.
     public long events() {
         return events.sum();
     }

@@ -26,24 +26,23 @@ public final class WatchHub {
     private final WatchLimits limits;
     private final WatchCounters counters;
 
-    /// All changes up to this revision have been handed to every watcher in step. Never above the ring's
-    /// newest.
+    /// All changes up to this revision have been sent to every synced watcher. Never above the ring's newest revision.
     private long dispatched;
 
     private final Map<WatcherGroup.Key, WatcherGroup> interests = new HashMap<>();
     private final KeyMatcher<WatcherGroup> matcher = new KeyMatcher<>();
-    /// Watchers by the revision they wait for; all keys are above dispatched + 1.
+    /// The watchers of future revisions, by start revision. All keys are above `dispatched + 1`.
     private final TreeMap<Long, Set<Watcher>> waiting = new TreeMap<>();
-    /// Every open stream, the one whose progress notifications are due first in front.
+    /// All open streams, ordered by when their next progress notification is due.
     private final LinkedHashSet<WatchStream> streams = new LinkedHashSet<>();
-    /// Streams in line for a page, one page each in turn.
+    /// The streams waiting for a catch-up page, served round-robin.
     private final Deque<WatchStream> line = new ArrayDeque<>();
-    /// Streams with an open progress request.
+    /// The streams with a pending progress request.
     private final Set<WatchStream> asking = new LinkedHashSet<>();
-    /// Interests with events in the round at hand.
+    /// The groups with events in the current round.
     private final List<WatcherGroup> touched = new ArrayList<>();
     private final EventBudget eventBudget = new EventBudget(0);
-    /// Streams that need a page for what was too long for that round.
+    /// The streams that need a catch-up page because their events were too large for the current round.
     private final Set<WatchStream> postponed = new LinkedHashSet<>();
 
     public WatchHub(EventRing ring, HistorySource historySource, WatchLimits limits, WatchCounters counters) {
@@ -54,7 +53,7 @@ public final class WatchHub {
         this.dispatched = ring.newest();
     }
 
-    // ---- requests of a stream ----
+    // Stream requests
 
     public WatchStream open(WatchSink watchSink, long nowNanos) {
         var stream = new WatchStream(watchSink);
@@ -66,7 +65,7 @@ public final class WatchHub {
         return stream;
     }
 
-    /// Starts a watch, or refuses it. Either is answered before any of its events.
+    /// Creates or rejects a watch. The response precedes any of the watch's events.
     public void create(WatchStream stream, WatchSpec spec) throws IOException {
         if (stream.closed) {
             return;
@@ -84,7 +83,7 @@ public final class WatchHub {
         feed(stream);
     }
 
-    /// Refuses to start a watch, with the reason given.
+    /// Rejects a create request with the given reason.
     public void refuse(WatchStream stream, String reason) {
         if (stream.closed) {
             return;
@@ -94,7 +93,7 @@ public final class WatchHub {
         flush(stream);
     }
 
-    /// Ends a watch. An unknown id has no answer; that of a watch which had ended by itself has one, once.
+    /// Cancels a watch. An unknown ID gets no response; a watch that the member has already canceled gets one, once.
     public void cancel(WatchStream stream, long watchId) {
         if (stream.closed) {
             return;
@@ -112,7 +111,7 @@ public final class WatchHub {
         answerProgress(stream);
     }
 
-    /// Ends those watches of a stream that it may not have any more, with the reason given.
+    /// Cancels, with the given reason, the watches of a stream whose ranges are no longer permitted.
     public void revoke(WatchStream stream, Predicate<KeyRange> may, String reason) {
         if (stream.closed) {
             return;
@@ -132,9 +131,9 @@ public final class WatchHub {
         watcher.stream.end(Response.revoked(watcher.id, ring.newest(), reason));
     }
 
-    /// Asks for the revision up to which all watchers of the stream have been given everything. It is answered
-    /// when that has reached what is the current revision now; a second request before that shares the answer.
-    /// Whoever waits for a later revision has no part in it: then each of the others is answered by itself.
+    /// Requests the revision up to which all watchers of the stream have received all events. The response is sent
+    /// once that reaches the current revision, and a second request before then shares it. Watchers of a future
+    /// revision are excluded; if there are any, each of the others gets its own response.
     public void progress(WatchStream stream) {
         if (stream.closed) {
             return;
@@ -146,7 +145,7 @@ public final class WatchHub {
         answerProgress(stream);
     }
 
-    /// Passes over a request that asks for nothing known.
+    /// Skips a request of an unknown type.
     public void ignore(WatchStream stream) {
         if (!stream.closed) {
             stream.requestOpen = true;
@@ -154,7 +153,7 @@ public final class WatchHub {
         }
     }
 
-    /// The transport has room again.
+    /// Called when the transport is writable again.
     public void ready(WatchStream stream) throws IOException {
         if (!stream.closed) {
             flush(stream);
@@ -162,7 +161,7 @@ public final class WatchHub {
         }
     }
 
-    /// The stream is gone. Idempotent.
+    /// Closes a stream and removes its watchers. Idempotent.
     public void close(WatchStream stream) {
         if (stream.closed) {
             return;
@@ -176,7 +175,7 @@ public final class WatchHub {
         counters.streams.decrement();
     }
 
-    /// The streams that are open now.
+    /// Returns the currently open streams.
     public List<WatchStream> streams() {
         return List.copyOf(streams);
     }
@@ -219,9 +218,9 @@ public final class WatchHub {
         counters.watcherBytes.add(bytes);
     }
 
-    // ---- where watchers stand ----
+    // Watcher states
 
-    /// Gives a watcher that stands nowhere the place that its next revision calls for.
+    /// Makes an unplaced watcher synced, unsynced or waiting, depending on its next revision.
     private void place(Watcher watcher, long next) {
         watcher.next = next;
         if (next <= dispatched) {
@@ -262,7 +261,7 @@ public final class WatchHub {
         place(watcher, next);
     }
 
-    /// Takes a watcher out for good; the caller removes it from its stream.
+    /// Removes a watcher permanently. The caller removes it from its stream.
     private void detach(Watcher watcher) {
         displace(watcher);
         counters.watchers.decrement();
@@ -274,14 +273,14 @@ public final class WatchHub {
         }
     }
 
-    // ---- in step ----
+    // Synced watchers
 
-    /// Hands the next revisions of the ring to the watchers in step: one revision when the hub keeps up,
-    /// several in one response when it lags.
+    /// Sends the next revisions of the ring to the synced watchers: one revision if the hub is keeping up, or
+    /// several per response if it is lagging.
     ///
-    /// @param newest as [#newest] was a moment ago
-    /// @param room   as of [#nextCatchUp]
-    /// @return whether anything was done, so that there may be more
+    /// @param newest a recent value of [#newest]
+    /// @param room see [#nextCatchUp]
+    /// @return whether any work was done, in which case there may be more
     public boolean dispatch(long newest, long room) throws IOException {
         if (newest == dispatched) {
             return false;
@@ -290,7 +289,7 @@ public final class WatchHub {
         long from = dispatched + 1;
         long last = Math.min(newest, dispatched + limits.pageRevisions());
         if (!waiting.isEmpty()) {
-            last = Math.min(last, waiting.firstKey() - 1); // those who wait for a revision must be in step before it
+            last = Math.min(last, waiting.firstKey() - 1); // waiting watchers must be synced before their revision
         }
         long bytes = 0;
         long end = dispatched;
@@ -317,7 +316,8 @@ public final class WatchHub {
         return true;
     }
 
-    /// @return bytes that are held beside the changes themselves
+    /// Collects the events of a batch for the matching groups. Returns the bytes used in addition to the changes
+    /// themselves.
     private long gather(Batch batch) throws IOException {
         long more = 0;
         for (var change : batch.changes()) {
@@ -341,7 +341,7 @@ public final class WatchHub {
             var status = interest.gathered.fate();
             long tooLongAt = interest.gathered.tooLongAt();
             var events = interest.gathered.take();
-            // Backwards, because one that leaves is replaced by the last, which has had its turn.
+            // Iterate backward: a removed watcher is replaced by the last one, which has already been handled.
             for (int i = interest.inStepCount() - 1; i >= 0; i--) {
                 var watcher = interest.inStep(i);
                 if (status == EventCollector.Status.TOO_MUCH) {
@@ -361,7 +361,7 @@ public final class WatchHub {
         touched.clear();
     }
 
-    /// Puts those in step whose revision comes next.
+    /// Syncs the waiting watchers whose start revision is next.
     private void awaken() {
         while (!waiting.isEmpty() && waiting.firstKey() <= dispatched + 1) {
             for (var watcher : List.copyOf(waiting.firstEntry().getValue())) {
@@ -370,7 +370,7 @@ public final class WatchHub {
         }
     }
 
-    /// The ring no longer holds what comes next: everybody reads past instead.
+    /// Makes all synced watchers unsynced, because the ring no longer holds the next revision.
     private void fallBehind(long newest) throws IOException {
         long next = dispatched + 1;
         dispatched = newest;
@@ -385,9 +385,9 @@ public final class WatchHub {
         }
     }
 
-    // ---- behind ----
+    // Unsynced watchers
 
-    /// Brings the watchers of a stream nearer: a short gap at once, a long one by getting in line for a page.
+    /// Catches up a stream's unsynced watchers: inline for a short gap, or by queuing the stream for a page.
     private void feed(WatchStream stream) throws IOException {
         while (!stream.reading && !stream.behind.isEmpty() && stream.takesEvents()) {
             long earliest = Long.MAX_VALUE;
@@ -411,11 +411,11 @@ public final class WatchHub {
         answerProgress(stream);
     }
 
-    /// The next page to read for someone, or null. At most one page of a stream is out at a time; the caller
-    /// bounds how many are out in all.
+    /// Returns the next catch-up page to read, or null. Each stream has at most one page in flight; the caller
+    /// bounds the total.
     ///
-    /// @param bytes as [WatchLimits#pageBytes], when less is to be read at once than usually
-    /// @param room  as [WatchLimits#mostBytes], but for all that [EventBudget] counts
+    /// @param bytes lowers [WatchLimits#pageBytes] for this page
+    /// @param room the [EventBudget] in bytes, capped at [WatchLimits#mostBytes]
     public @Nullable CatchUp nextCatchUp(long bytes, long room) {
         for (int i = line.size(); i > 0; i--) {
             var stream = line.remove();
@@ -433,7 +433,7 @@ public final class WatchHub {
         return null;
     }
 
-    /// Takes back a page of [#nextCatchUp] that has been read.
+    /// Delivers a page from [#nextCatchUp] after it has been read.
     public void caughtUp(CatchUp page) throws IOException {
         var stream = page.stream();
         stream.reading = false;
@@ -449,7 +449,7 @@ public final class WatchHub {
         if (tooLongAt != WatchStream.NOWHERE || page.end() >= stream.tooLongAt) {
             stream.tooLongAt = tooLongAt;
         }
-        // With all the room that there can be, the page has served somebody.
+        // With the maximum budget, the page has served at least one watcher.
         boolean mayHelp = tooLongAt != WatchStream.NOWHERE && page.room() < limits.mostBytes();
         stream.roomNeeded = mayHelp ? Math.min(2 * page.room(), limits.mostBytes()) : 0;
         for (var group : page.groups()) {
@@ -476,7 +476,7 @@ public final class WatchHub {
         flush(stream);
     }
 
-    /// The first revision that was too long for somebody who still wants it.
+    /// Returns the first revision that was too large for a watcher that still needs it.
     private static long tooLongAt(CatchUp page) {
         long first = WatchStream.NOWHERE;
         for (var group : page.groups()) {
@@ -496,12 +496,12 @@ public final class WatchHub {
         }
     }
 
-    /// A page may come back late: the watcher may have been cancelled since.
+    /// Returns whether a watcher still needs the page. It may have been canceled while the page was being read.
     private static boolean stillAt(Watcher watcher, long next) {
         return watcher.place == Watcher.Source.BEHIND && watcher.next == next;
     }
 
-    // ---- handing over ----
+    // Delivery
 
     private void send(Watcher watcher, Events events, long revision) {
         watcher.quiet = false;
@@ -528,9 +528,10 @@ public final class WatchHub {
         }
     }
 
-    // ---- progress ----
+    // Progress
 
-    /// One that waits for the future is not told: its client would take up again from too early a revision.
+    /// Responds to a pending progress request if it is due. A watcher of a future revision gets no response,
+    /// because its client would then resume from too early a revision.
     private void answerProgress(WatchStream stream) {
         boolean isDue = dispatched >= stream.progressAt && stream.behind.isEmpty() && stream.takesEvents();
         boolean allWait = stream.waiting > 0 && stream.waiting == stream.watchers.size();
@@ -551,8 +552,8 @@ public final class WatchHub {
         flush(stream);
     }
 
-    /// Tells watchers that asked for it, and have been quiet for a whole interval, how far they are; none that
-    /// waits for the future, as above.
+    /// Sends progress notifications to the watchers that requested them and have been idle for a whole interval.
+    /// Skips watchers of a future revision, whose clients would resume too early.
     public void tick(long nowNanos) {
         while (!streams.isEmpty() && nowNanos - streams.getFirst().progressDueNanos >= 0) {
             var stream = streams.removeFirst();
@@ -570,36 +571,36 @@ public final class WatchHub {
         }
     }
 
-    // ---- for the loop around it ----
+    // Methods for the driving thread
 
-    /// Highest revision that there is to be handed out.
+    /// Returns the highest revision available for dispatch.
     public long newest() {
         return ring.newest();
     }
 
-    /// Highest revision handed to all watchers in step.
+    /// Returns the highest revision sent to all synced watchers.
     public long dispatched() {
         return dispatched;
     }
 
-    /// The first revision of the ring that may still be asked for; 0 while anybody is behind.
+    /// Returns the first revision of the ring that may still be needed; 0 while any watcher is unsynced.
     public long needed() {
         return counters.slowWatchers() > 0 ? 0 : dispatched + 1;
     }
 
-    /// With how many ranges each change is compared. Watchers who are to be sent the same share one, so there are
-    /// never more of them than watchers.
+    /// Returns the number of ranges that each change is matched against. Watchers with the same range and filter
+    /// share one, so this never exceeds the number of watchers.
     public int ranges() {
         return matcher.size();
     }
 
-    /// How many streams are still to be told how far they are. Each of them is looked at with every revision; there
-    /// are never more than are open.
+    /// Returns the number of streams with a pending progress request. Each is checked on every dispatch, and the
+    /// number never exceeds that of the open streams.
     public int asking() {
         return asking.size();
     }
 
-    /// Whether anybody is to be told of what is dispatched.
+    /// Returns whether any watcher or progress request depends on dispatched revisions.
     public boolean isWatched() {
         return !interests.isEmpty() || !asking.isEmpty();
     }

@@ -1,18 +1,17 @@
 package dev.cetera.watch;
 
-/// Bounds of the watch hub. Immutable.
+/// The limits of the watch hub. Immutable.
 ///
-/// @param pageRevisions revisions read at once for those behind, or handed out at once to those in step:
-///     etcd's 1000
-/// @param pageBytes bytes of changes read at once; as no revision is divided, a page may exceed it by one
+/// @param pageRevisions the maximum revisions per catch-up page or dispatch round; 1000 in etcd
+/// @param pageBytes the bytes of changes read at once; a revision is never split, so a page may exceed this by one
 ///     revision
-/// @param pageKeys looked up in the index for one page at most, by all watchers together, to pass over what
-///     concerns none of them: a fraction of what reading a page costs
-/// @param inlineRevisions the hub itself closes a gap of so few revisions that are still in the ring: this
-///     guarantees that a watcher catches up with a store that never rests
-/// @param responseBytes larger responses are split for watchers that allow it
-/// @param mostBytes of the events of one response; a watch of which one revision has more ends
-/// @param progressIntervalNanos between two progress notifications of a stream
+/// @param pageKeys the maximum index keys that all watchers of a page together look up in order to skip irrelevant
+///     revisions; a fraction of the cost of reading the page
+/// @param inlineRevisions the largest gap that the hub closes inline from the ring, which guarantees that a watcher
+///     catches up under continuous writes
+/// @param responseBytes the size above which responses are fragmented for watchers that allow it
+/// @param mostBytes the maximum size of the events of one response; a watch is canceled if a single revision exceeds it
+/// @param progressIntervalNanos the interval between the progress notifications of a stream
 public record WatchLimits(
         int pageRevisions,
         long pageBytes,
@@ -21,16 +20,16 @@ public record WatchLimits(
         long responseBytes,
         long mostBytes,
         long progressIntervalNanos) {
-    /// A header of four varints of at most ten bytes each, the watch id and the flags, with their tags.
+    /// The maximum size of a header of four ten-byte varints, the watch ID and the flags, including their tags.
     private static final int HEAD_BYTES = 64;
 
-    /// Of the heap, for one response.
+    /// One response may use the maximum heap divided by this.
     private static final int HEAP_PARTS = 8;
 
-    /// A message can't be longer than an int tells, and leaves for its client together with others.
+    /// A protobuf message is limited to 2 GiB, and needs headroom because it is sent together with others.
     private static final int MOST_BYTES = Integer.MAX_VALUE - (64 << 20);
 
-    /// etcd's, for the default `max-request-bytes`.
+    /// etcd's limits for the default `max-request-bytes`.
     public static final WatchLimits DEFAULTS = new WatchLimits(
             1000,
             1 << 20,
@@ -59,7 +58,7 @@ public record WatchLimits(
         return new WatchLimits(pageRevisions, pageBytes, pageKeys, inlineRevisions, responseBytes, mostBytes, nanos);
     }
 
-    /// Room for events in a response of the greatest size, which also holds a header and the watch id.
+    /// Returns the bytes available for events in a response of the maximum size, after the header and the watch ID.
     long eventBytes() {
         return Math.max(1, responseBytes - HEAD_BYTES);
     }

@@ -2,13 +2,14 @@ package dev.cetera.watch;
 
 /// The destination of the responses on one watch stream. Called only on the hub's thread.
 public interface WatchSink {
-    /// Whether the transport has room. Once this has answered false, [WatchHub#ready] is called when there is room
-    /// again.
+    /// Returns whether the transport is writable. After it has returned false, [WatchHub#ready] is called once the
+    /// transport is writable again.
     boolean ready();
 
-    /// Hands one response over; allowed at any time, but beyond [#ready] only what belongs together is sent.
+    /// Sends one response. Allowed at any time, but once [#ready] is false the hub only completes responses that
+    /// belong together.
     void send(Response response);
 
-    /// The last request has been answered; the stream may hand in its next one.
+    /// Called when the last request has been handled, so the stream may submit its next one.
     void nextRequest();
 }

@@ -1,16 +1,16 @@
 package dev.cetera.watch;
 
 import dev.cetera.heap.HeapSize;
-/// A watch as a client asks for it. Immutable.
+/// The parameters of a watch create request. Immutable.
 ///
-/// @param startRevision  0 for the next revision; may lie in the past or in the future
-/// @param watchId        the id wanted, or 0 for one of the stream's choice
-/// @param progressNotify whether a quiet watcher is told the store's revision from time to time
-/// @param fragment       whether large responses are split
+/// @param startRevision 0 for the next revision; may be in the past or in the future
+/// @param watchId the requested ID, or 0 to assign one automatically
+/// @param progressNotify whether an idle watcher receives periodic progress notifications
+/// @param fragment whether large responses are split
 
 public record WatchSpec(
         KeyRange range, EventFilter view, long startRevision, long watchId, boolean progressNotify, boolean fragment) {
-    /// No watch has the id -1: whoever asks for it leaves the choice to the stream.
+    /// The watch ID -1 is reserved, so requesting it assigns an ID automatically.
     public WatchSpec {
         watchId = watchId == Response.NO_WATCH ? 0 : watchId;
     }
@@ -39,7 +39,7 @@ public record WatchSpec(
         return new WatchSpec(range, view, startRevision, watchId, progressNotify, true);
     }
 
-    /// The objects of a watcher whose range no other watcher shares.
+    /// The heap overhead of a watcher whose range no other watcher shares.
     private static final long WATCHER_BYTES = 448;
 
     /// Returns the estimated heap usage of a watcher with this specification.

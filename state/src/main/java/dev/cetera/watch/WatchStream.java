@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 
-/// One client's stream and its watchers. A handle for its owner; confined to the hub's thread.
+/// One client's watch stream and its watchers. An opaque handle for its owner; confined to the hub's thread.
 public final class WatchStream {
-    /// No progress request is open.
+    /// Marks that no progress request is pending.
     static final long NO_PROGRESS = Long.MAX_VALUE;
 
     static final long NOWHERE = Long.MAX_VALUE;
@@ -20,32 +20,32 @@ public final class WatchStream {
     final WatchSink outlet;
     final Map<Long, Watcher> watchers = new HashMap<>();
     final Set<Watcher> behind = new LinkedHashSet<>();
-    /// How many of [#watchers] wait for a revision that is still to come.
+    /// The number of [#watchers] that wait for a future revision.
     int waiting;
-    /// Answers that wait for the transport; they go before any events. Bounded: the next request is taken only
-    /// when it is empty, each watcher ends at most once, and how far they are is told only when it is empty.
+    /// Control responses waiting for the transport, which are sent before any events. Bounded: the next request is
+    /// read and progress is reported only when this is empty, and each watcher ends at most once.
     final Deque<Response> answers = new ArrayDeque<>();
 
-    /// The last watches that the member has ended by itself and the client has not cancelled. As with etcd it may
-    /// do so all the same, and wait for the answer.
+    /// The most recent watches that the member canceled and the client has not. As with etcd, the client may still
+    /// cancel them and wait for the response.
     final SequencedSet<Long> ended = new LinkedHashSet<>();
 
     long nextId;
 
     long watcherBytes;
-    /// A request is being answered; the next one is asked for when [#answers] is empty.
+    /// Whether a request is being handled. The next one is requested once [#answers] is empty.
     boolean requestOpen;
-    /// The revision that must have been dispatched before the open progress request is answered.
+    /// The revision that must be dispatched before the pending progress request gets its response.
     long progressAt = NO_PROGRESS;
     long progressDueNanos;
-    /// A page is being read for it.
+    /// Whether a catch-up page is being read for this stream.
     boolean reading;
-    /// A revision with which the events for somebody became too long: it is read by itself. [#NOWHERE] when there
-    /// is none.
+    /// A revision at which a watcher's events became too large, and which is therefore read in its own page;
+    /// [#NOWHERE] if there is none.
     long tooLongAt = NOWHERE;
-    /// There must be so much room before another page is read: with less, the last one was too long.
+    /// The minimum budget for the next page, set when the last page exceeded a smaller one.
     long roomNeeded;
-    /// Stands in the hub's line for a page.
+    /// Whether this stream is in the hub's catch-up queue.
     boolean inLine;
     boolean closed;
 
@@ -58,9 +58,9 @@ public final class WatchStream {
         return watcherBytes;
     }
 
-    /// The member ends one of its watches.
+    /// Queues the response with which the member cancels one of the watches.
     ///
-    /// @param last that it is told
+    /// @param last the watch's final response
     void end(Response last) {
         answers.add(last);
         ended.add(last.watchId());
@@ -69,7 +69,7 @@ public final class WatchStream {
         }
     }
 
-    /// It is behind no longer. What was too long for it may fit for the others.
+    /// Removes a watcher from the unsynced set. A page that was too large for it may fit the others.
     void leftBehind(Watcher watcher) {
         behind.remove(watcher);
         roomNeeded = 0;
@@ -78,12 +78,12 @@ public final class WatchStream {
         }
     }
 
-    /// The last revision that a page from here on may have.
+    /// Returns the last revision that a page starting at `from` may include.
     long endOfPage(long from) {
         return Math.max(from, tooLongAt - 1);
     }
 
-    /// Whether events may be handed over now.
+    /// Returns whether events can be sent now.
     boolean takesEvents() {
         return answers.isEmpty() && outlet.ready();
     }

@@ -4,13 +4,13 @@ package dev.cetera.watch;
 final class Watcher {
     /// The source of a watcher's next events.
     enum Source {
-        /// From the next dispatched revision; `next` is implied: the hub's dispatched revision + 1.
+        /// Synced: fed by each dispatch. Its next revision is implicitly the hub's dispatched revision + 1.
         IN_STEP,
-        /// From a revision that is still to be dispatched.
+        /// Waiting for a future revision.
         WAITING,
-        /// From a page of the past.
+        /// Unsynced: fed by catch-up pages.
         BEHIND,
-        /// From nowhere: cancelled.
+        /// Canceled.
         GONE
     }
 
@@ -20,11 +20,11 @@ final class Watcher {
     final WatchSpec spec;
 
     Source place = Source.GONE;
-    /// The next revision not yet given to the stream; meaningful while WAITING or BEHIND.
+    /// The next revision not yet sent to the stream. Valid while WAITING or BEHIND.
     long next;
-    /// Position in its interest's list while IN_STEP.
+    /// The position in its group's list while IN_STEP.
     int position;
-    /// No events since the last progress notification was due.
+    /// Whether no events were sent since the last progress notification was due.
     boolean quiet = true;
 
     Watcher(WatchStream stream, long id, WatcherGroup group, WatchSpec spec) {

@@ -7,7 +7,7 @@ import java.util.List;
 /// The key range and filter shared by all watchers that must receive the same events, so that matching and encoding
 /// happen once per group. Confined to the hub's thread, except for the range and the filter.
 final class WatcherGroup {
-    /// Comparable, because clients choose the ranges: many of one hash are found by their order.
+    /// Comparable, so that the hash map stays fast if clients choose colliding ranges.
     record Key(KeyRange range, EventFilter view) implements Comparable<Key> {
         private static final Comparator<Key> ORDER = Comparator.comparing(Key::range, RangeTree::compare)
                 .thenComparing(key -> key.range().isSingle())
@@ -22,11 +22,11 @@ final class WatcherGroup {
     }
 
     final Key key;
-    /// Watchers of any place that refer to this.
+    /// The number of watchers in this group, in any state.
     int users;
-    /// Those in step; each knows its position, so that leaving costs nothing.
+    /// The synced watchers. Each stores its position, so removal takes constant time.
     private final List<Watcher> inStep = new ArrayList<>();
-    /// Of the round at hand.
+    /// The events of the current round.
     final EventCollector gathered = new EventCollector();
 
     WatcherGroup(Key key) {

@@ -4,10 +4,10 @@
 /// rest: it matches changes against [WatcherGroup]s (watchers with the same range and filter) and passes each watcher's
 /// [Response]s to its stream's [WatchSink].
 ///
-/// A watcher is **in step** (synced: fed from the ring, revision by revision), **waiting** (for a future revision) or
-/// **behind** (unsynced: it started at a past revision, or its client is not reading). Watchers that are behind are fed
-/// page by page from the ring or, for older revisions, from the [HistorySource]. A page is a [CatchUp] and may be read
-/// on any thread.
+/// A watcher is **synced** (`IN_STEP`: fed from the ring, revision by revision), **waiting** (for a future revision) or
+/// **unsynced** (`BEHIND`: it started at a past revision, or its client is not reading). Unsynced watchers are fed page
+/// by page from the ring or, for older revisions, from the [HistorySource]. A page is a [CatchUp] and may be read on
+/// any thread.
 ///
 /// One invariant makes the transitions exact: each watcher stores the next revision that it has not received. Every
 /// matching event below that revision has been passed to its stream, and none at or above it. Only the hub's thread
