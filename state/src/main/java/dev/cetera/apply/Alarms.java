@@ -55,15 +55,15 @@ public final class Alarms {
 
     /// Activates an alarm. Returns false if it was already active.
     boolean raise(AlarmMember alarm) {
-        boolean fresh = raised.add(alarm);
+        boolean added = raised.add(alarm);
         list = List.copyOf(raised);
-        return fresh;
+        return added;
     }
 
     /// Deactivates an alarm. Returns false if it was not active.
     boolean disarm(AlarmMember alarm) {
-        boolean was = raised.remove(alarm);
+        boolean removed = raised.remove(alarm);
         list = List.copyOf(raised);
-        return was;
+        return removed;
     }
 }

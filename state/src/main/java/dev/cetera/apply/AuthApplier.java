@@ -74,8 +74,8 @@ final class AuthApplier {
             authStore.disable();
             return new Outcome.Done<>(AuthDisableResponse.getDefaultInstance());
         }
-        var outcome = users(request);
-        return outcome != null ? outcome : roles(request);
+        var outcome = applyUserRequest(request);
+        return outcome != null ? outcome : applyRoleRequest(request);
     }
 
     /// Returns whether the releases that members may run apply a request differently in a way that changes the auth
@@ -90,9 +90,9 @@ final class AuthApplier {
                 && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, cluster.get());
     }
 
-    private @Nullable Outcome<? extends Message> users(InternalRaftRequest request) {
+    private @Nullable Outcome<? extends Message> applyUserRequest(InternalRaftRequest request) {
         if (request.hasAuthUserAdd()) {
-            return add(request.getAuthUserAdd());
+            return addUser(request.getAuthUserAdd());
         }
         if (request.hasAuthUserDelete()) {
             var refusal = authStore.deleteUser(request.getAuthUserDelete().getName());
@@ -129,7 +129,7 @@ final class AuthApplier {
         return null;
     }
 
-    private @Nullable Outcome<? extends Message> roles(InternalRaftRequest request) {
+    private @Nullable Outcome<? extends Message> applyRoleRequest(InternalRaftRequest request) {
         if (request.hasAuthRoleAdd()) {
             var refusal = authStore.addRole(request.getAuthRoleAdd().getName());
             return outcome(refusal, AuthRoleAddResponse.getDefaultInstance());
@@ -139,7 +139,7 @@ final class AuthApplier {
             return outcome(refusal, AuthRoleDeleteResponse.getDefaultInstance());
         }
         if (request.hasAuthRoleGrantPermission()) {
-            return grant(request.getAuthRoleGrantPermission());
+            return grantPermission(request.getAuthRoleGrantPermission());
         }
         if (request.hasAuthRoleRevokePermission()) {
             var revoke = request.getAuthRoleRevokePermission();
@@ -173,18 +173,18 @@ final class AuthApplier {
 
     /// All members derive the same simple token, from the proposer's random prefix and the entry's index.
     private Outcome<AuthenticateResponse> authenticate(InternalAuthenticateRequest request, long index) {
-        var drawn = request.getSimpleToken();
-        var token = drawn.isEmpty() ? "" : drawn + "." + Long.toUnsignedString(index);
+        var prefix = request.getSimpleToken();
+        var token = prefix.isEmpty() ? "" : prefix + "." + Long.toUnsignedString(index);
         return outcome(
                 authStore.authenticate(request.getName(), token),
                 AuthenticateResponse.newBuilder().setToken(token).build());
     }
 
-    private Outcome<AuthUserAddResponse> add(AuthUserAddRequest request) {
+    private Outcome<AuthUserAddResponse> addUser(AuthUserAddRequest request) {
         boolean noPassword = request.getOptions().getNoPassword();
         var refusal = authStore.refusesUser(request.getName());
         if (refusal == null && !noPassword) {
-            refusal = refusesPassword(request.getPassword(), request.getHashedPassword());
+            refusal = validatePassword(request.getPassword(), request.getHashedPassword());
         }
         if (refusal == null) {
             var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
@@ -198,7 +198,7 @@ final class AuthApplier {
         boolean noPassword = authStore.now().hasNoPassword(request.getName()) && rules.has(Feature.HASHED_PASSWORDS);
         var refusal = authStore.rolesOf(request.getName()) == null ? Refusal.USER_NOT_FOUND : null;
         if (refusal == null && !noPassword) {
-            refusal = refusesPassword(request.getPassword(), request.getHashedPassword());
+            refusal = validatePassword(request.getPassword(), request.getHashedPassword());
         }
         if (refusal == null) {
             var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
@@ -209,9 +209,11 @@ final class AuthApplier {
 
     /// Returns the error for an unusable password, or null. etcd 3.5 and later report every failure to obtain a
     /// hash with the same error.
-    private @Nullable Refusal refusesPassword(String password, String hashed) {
+    private @Nullable Refusal validatePassword(String password, String hashed) {
         if (!hashed.isEmpty()) {
-            return decoded(hashed) == null && rules.has(Feature.HASHED_PASSWORDS) ? Refusal.NO_PASSWORD_USER : null;
+            return decodeBase64(hashed) == null && rules.has(Feature.HASHED_PASSWORDS)
+                    ? Refusal.NO_PASSWORD_USER
+                    : null;
         }
         if (Bcrypt.isTooLong(password) && rules.has(Feature.PASSWORD_LENGTH_LIMIT)) {
             return rules.has(Feature.HASHED_PASSWORDS) ? Refusal.NO_PASSWORD_USER : Refusal.PASSWORD_TOO_LONG;
@@ -222,13 +224,13 @@ final class AuthApplier {
     /// Returns the hash to store. Members up to etcd 3.4 propose plaintext passwords, which each member hashes locally.
     private ByteString hash(String password, String hashed) {
         if (!hashed.isEmpty()) {
-            return Objects.requireNonNullElse(decoded(hashed), NO_PASSWORD);
+            return Objects.requireNonNullElse(decodeBase64(hashed), NO_PASSWORD);
         }
         return password.isEmpty() && rules.has(Feature.HASHED_PASSWORDS) ? NO_PASSWORD : passwordHasher.hash(password);
     }
 
     /// Decodes Base64 like Go's decoder, which requires padding. Returns null if the text is invalid.
-    private static @Nullable ByteString decoded(String base64) {
+    private static @Nullable ByteString decodeBase64(String base64) {
         try {
             return ByteString.copyFrom(GoBase64.decode(base64));
         } catch (IllegalArgumentException _) {
@@ -236,7 +238,7 @@ final class AuthApplier {
         }
     }
 
-    private Outcome<AuthRoleGrantPermissionResponse> grant(AuthRoleGrantPermissionRequest request) {
+    private Outcome<AuthRoleGrantPermissionResponse> grantPermission(AuthRoleGrantPermissionRequest request) {
         return outcome(
                 authStore.grantPermission(request.getName(), request.hasPerm() ? request.getPerm() : null),
                 AuthRoleGrantPermissionResponse.getDefaultInstance());

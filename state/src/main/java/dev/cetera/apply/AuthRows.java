@@ -23,10 +23,10 @@ final class AuthRows {
         return read(backend::forEach);
     }
 
-    static AuthStore.Stored of(Snapshot file) throws IOException {
+    static AuthStore.Stored of(Snapshot snapshot) throws IOException {
         return read((bucket, visitor) -> {
-            if (file.has(bucket)) {
-                var cursor = file.cursor(bucket);
+            if (snapshot.has(bucket)) {
+                var cursor = snapshot.cursor(bucket);
                 for (var more = cursor.first(); more; more = cursor.next()) {
                     visitor.accept(cursor.key(), cursor.value());
                 }

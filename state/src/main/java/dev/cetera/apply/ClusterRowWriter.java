@@ -40,28 +40,28 @@ final class ClusterRowWriter {
     /// Updates the member buckets and the meta keys to match the state after an entry. This costs two comparisons
     /// unless the membership or the term has changed.
     @SuppressWarnings("ReferenceEquality") // every change creates a new Membership
-    void sync(Membership now, long term) throws IOException {
-        if (now == written && term == writtenTerm) {
+    void sync(Membership membership, long term) throws IOException {
+        if (membership == written && term == writtenTerm) {
             return;
         }
-        written = now;
+        written = membership;
         writtenTerm = term;
-        var version = now.version();
+        var version = membership.version();
         if (version == null) {
             return;
         }
         var versionRow = MemberRows.version(version);
         writeIfDifferent(bucket(versionRow), versionRow.key(), versionRow.value());
         if (Feature.MEMBER_BUCKET_REPAIR.in(version)) {
-            repairMembers(now);
+            repairMembers(membership);
         }
         if (VersionPolicy.isDecided(version)) {
-            syncMeta(version, now.confState(), term);
+            syncMeta(version, membership.confState(), term);
         }
     }
 
-    private void repairMembers(Membership now) throws IOException {
-        var rows = MemberRows.all(now);
+    private void repairMembers(Membership membership) throws IOException {
+        var rows = MemberRows.all(membership);
         for (var bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
             backend.forEach(bucket, (key, _) -> {
                 if (rows.stream().noneMatch(row -> bucket(row) == bucket && Arrays.equals(row.key(), key))) {

@@ -45,7 +45,7 @@ final class EntryRules implements ApplyRules {
         deviated = false;
     }
 
-    void proposedAs(long id) {
+    void setRequestId(long id) {
         requestId = id;
     }
 

@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the applier.
 final class MembershipApplier {
     private final Members members;
-    private final V2Store legacy;
+    private final V2Store v2Store;
     private final EntryRules rules;
     private final Version release;
     private final ClusterRowWriter rows;
 
     /// The backend's consistent index when it was loaded.
-    private final long contained;
+    private final long initialConsistentIndex;
 
     /// Whether membership rows are left unchanged for entries up to the initial consistent index. Replay would
     /// revert them to an older state.
@@ -50,17 +50,17 @@ final class MembershipApplier {
     /// @param skipUpTo the index up to which `members` reflects the log, if that is beyond the snapshot; otherwise
     ///     0
     MembershipApplier(
-            Members members, V2Store legacy, Backend backend, EntryRules rules, Version release, long skipUpTo)
+            Members members, V2Store v2Store, Backend backend, EntryRules rules, Version release, long skipUpTo)
             throws IOException {
         this.members = members;
-        this.legacy = legacy;
+        this.v2Store = v2Store;
         this.rules = rules;
         this.release = release;
         this.skipUpTo = skipUpTo;
         this.rows = new ClusterRowWriter(backend);
-        this.contained = backend.consistentIndex();
-        try (var file = backend.snapshot()) {
-            var stored = new StoredCluster(file);
+        this.initialConsistentIndex = backend.consistentIndex();
+        try (var snapshot = backend.snapshot()) {
+            var stored = new StoredCluster(snapshot);
             this.keepsRows = Feature.MEMBER_BUCKET_REPAIR.in(stored.version());
             members.restoreDowngrade(stored.downgradeTarget());
         }
@@ -72,7 +72,7 @@ final class MembershipApplier {
 
     /// Must be called after every entry.
     void end(Entry entry) throws IOException {
-        if (entry.index() >= contained) {
+        if (entry.index() >= initialConsistentIndex) {
             rows.sync(members.now(), entry.term());
         }
     }
@@ -82,37 +82,37 @@ final class MembershipApplier {
         ConfChange change;
         try {
             change = RaftCodec.decodeConfChange(entry.data());
-        } catch (MalformedException damaged) {
-            throw new IOException("entry " + entry + " can't be read", damaged);
+        } catch (MalformedException malformed) {
+            throw new IOException("entry " + entry + " can't be read", malformed);
         }
-        var nothing = new ConfChange(change.id(), change.type(), 0, change.context());
+        var noOp = new ConfChange(change.id(), change.type(), 0, change.context());
         if (entry.index() <= skipUpTo) {
-            return new ApplyResult.Configuration(nothing, null);
+            return new ApplyResult.Configuration(noOp, null);
         }
-        rules.proposedAs(change.id());
-        if (apply(entry, () -> members.apply(change, rules)) instanceof MembershipChange.Refused(var why)) {
-            return new ApplyResult.Configuration(nothing, why);
+        rules.setRequestId(change.id());
+        if (apply(entry, () -> members.apply(change, rules)) instanceof MembershipChange.Refused(var reason)) {
+            return new ApplyResult.Configuration(noOp, reason);
         }
         return new ApplyResult.Configuration(change, null);
     }
 
     /// Applies a `ConfChangeV2` entry (etcd 3.4 and later) atomically: if one change is rejected, none is applied.
-    ApplyResult changeSeveral(Entry entry) throws IOException {
+    ApplyResult applyConfChangeV2(Entry entry) throws IOException {
         try {
             var change = RaftCodec.decodeConfChangeV2(entry.data());
-            var made = entry.index() <= skipUpTo ? null : members.apply(change);
-            if (made == null) {
+            var changes = entry.index() <= skipUpTo ? null : members.apply(change);
+            if (changes == null) {
                 return new ApplyResult.Reconfiguration(ConfChangeV2.NOTHING);
             }
-            made.forEach(single -> store(entry, single));
+            changes.forEach(single -> store(entry, single));
             return new ApplyResult.Reconfiguration(change);
-        } catch (MalformedException | V2FormatException damaged) {
-            throw new IOException("entry " + entry + " can't be read", damaged);
+        } catch (MalformedException | V2FormatException malformed) {
+            throw new IOException("entry " + entry + " can't be read", malformed);
         }
     }
 
     /// Applies a v2 request. Up to cluster version 3.5, these also carry member attributes and the cluster version.
-    ApplyResult legacy(Entry entry, Request request, long nowUnixNanos) throws IOException {
+    ApplyResult applyV2Request(Entry entry, Request request, long nowUnixNanos) throws IOException {
         if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
             return new ApplyResult.V2Applied(request.getID(), applyToStore(request, nowUnixNanos));
         }
@@ -124,14 +124,14 @@ final class MembershipApplier {
     private V2Outcome applyToStore(Request request, long nowUnixNanos) {
         return Feature.BACKEND_MEMBERSHIP.in(members.now().version())
                 ? new V2Outcome.Refused(new V2Error(V2Error.Code.RAFT_INTERNAL, Refusal.NOT_CAPABLE.text(), 0))
-                : legacy.apply(request, nowUnixNanos);
+                : v2Store.apply(request, nowUnixNanos);
     }
 
     /// Applies a v3 request that [concerns][Members#concerns] the membership.
     ApplyResult request(Entry entry, EntryPayload.V3 payload) throws IOException {
         // The downgrade info is always loaded from the backend.
-        long known = payload.request().hasDowngradeInfoSet() ? contained : skipUpTo;
-        if (entry.index() > known) {
+        long appliedUpTo = payload.request().hasDowngradeInfoSet() ? initialConsistentIndex : skipUpTo;
+        if (entry.index() > appliedUpTo) {
             var _ = apply(entry, () -> members.apply(payload.request()));
         }
         return new ApplyResult.ClusterRequest(payload.id(), new Outcome.Done<>(EmptyResponse.getDefaultInstance()));
@@ -140,15 +140,15 @@ final class MembershipApplier {
     @FunctionalInterface
     private interface Step {
         @Nullable
-        MembershipChange take() throws V2FormatException;
+        MembershipChange run() throws V2FormatException;
     }
 
     private @Nullable MembershipChange apply(Entry entry, Step step) throws IOException {
         MembershipChange change;
         try {
-            change = step.take();
-        } catch (V2FormatException damaged) {
-            throw new IOException("cannot apply the membership change in the log", damaged);
+            change = step.run();
+        } catch (V2FormatException malformed) {
+            throw new IOException("cannot apply the membership change in the log", malformed);
         }
         if (change instanceof MembershipChange.VersionSet set) {
             StateMachine.requireServable(set.version(), release);
@@ -162,7 +162,7 @@ final class MembershipApplier {
     private void store(Entry entry, MembershipChange change) {
         // A replayed cluster version must never be written to the backend: it determines which entries the next start
         // skips.
-        if (entry.index() > contained || !(keepsRows || change instanceof MembershipChange.VersionSet)) {
+        if (entry.index() > initialConsistentIndex || !(keepsRows || change instanceof MembershipChange.VersionSet)) {
             change.writes().forEach(rows::write);
         }
     }

@@ -73,10 +73,10 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
 
     /// Returns the cost of the more expensive branch, counting only top-level puts.
     static long cost(TxnRequest txn) {
-        return Math.max(puts(txn.getSuccessList()), puts(txn.getFailureList()));
+        return Math.max(topLevelPutCost(txn.getSuccessList()), topLevelPutCost(txn.getFailureList()));
     }
 
-    private static long puts(List<RequestOp> ops) {
+    private static long topLevelPutCost(List<RequestOp> ops) {
         long sum = 0;
         for (var op : ops) {
             if (op.hasRequestPut()) {

@@ -22,11 +22,11 @@ final class RangeCollector implements Predicate<KeyValue> {
     private final ResponseMemoryBudget.Reservation reservation;
     private final @Nullable Predicate<KeyValue> filter;
     /// Whether the whole range must be scanned to find the first results in sort order.
-    private final boolean ranks;
+    private final boolean scansAll;
     private final Comparator<KeyValue> order;
     /// The results so far. If the whole range is scanned, this is a heap with the last result in sort order at its
     /// head.
-    private final Queue<KeyValue> kept;
+    private final Queue<KeyValue> results;
     private boolean more;
 
     /// @param reservation the memory reservation for the key-values of the response
@@ -35,53 +35,55 @@ final class RangeCollector implements Predicate<KeyValue> {
         this.limit = request.getLimit() <= 0 ? Long.MAX_VALUE : request.getLimit();
         this.reservation = reservation;
         this.filter = filter(request);
-        this.ranks =
+        this.scansAll =
                 !RangeExecutor.isInKeyOrder(request) && (request.getSortOrder() != SortOrder.NONE || filter != null);
         this.order = order(request);
-        this.kept = ranks ? new PriorityQueue<>(order.reversed()) : new ArrayDeque<>();
+        this.results = scansAll ? new PriorityQueue<>(order.reversed()) : new ArrayDeque<>();
     }
 
     /// Returns how many key-values to fetch, or 0 for all. Fetching one beyond the limit reveals whether there are
     /// more.
-    long fetches() {
-        return ranks || filter != null || limit == Long.MAX_VALUE ? 0 : limit + 1;
+    long fetchLimit() {
+        return scansAll || filter != null || limit == Long.MAX_VALUE ? 0 : limit + 1;
     }
 
     /// Accepts the next key-value in key order. Returns false if the scan can stop.
     @Override
-    public boolean test(KeyValue met) {
-        if (filter != null && !filter.test(met)) {
+    public boolean test(KeyValue candidate) {
+        if (filter != null && !filter.test(candidate)) {
             return true;
         }
-        var kv = request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE ? met.withoutValue() : met;
-        if (ranks && kept.size() == limit && !makesWay(kv)) {
+        var kv = request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE
+                ? candidate.withoutValue()
+                : candidate;
+        if (scansAll && results.size() == limit && !evictLastFor(kv)) {
             return true;
         }
-        return reservation.admits(kv) && kept.add(kv) && (ranks || kept.size() <= limit);
+        return reservation.admits(kv) && results.add(kv) && (scansAll || results.size() <= limit);
     }
 
     /// Evicts the last result in sort order if `kv` sorts before it. Returns whether it did.
-    private boolean makesWay(KeyValue kv) {
+    private boolean evictLastFor(KeyValue kv) {
         more = true;
-        boolean before = order.compare(kv, kept.element()) < 0;
+        boolean before = order.compare(kv, results.element()) < 0;
         if (before) {
-            reservation.drops(kept.remove());
+            reservation.discard(results.remove());
         }
         return before;
     }
 
     /// Returns the result once the scan has finished.
     RangeExecutor.Ranged ranged(RangeSummary rangeSummary) {
-        var kvs = new ArrayList<>(kept);
+        var kvs = new ArrayList<>(results);
         if (!RangeExecutor.isInKeyOrder(request)) {
             kvs.sort(order);
         }
-        boolean cut = kvs.size() > limit;
-        var first = cut ? kvs.subList(0, (int) limit) : kvs;
+        boolean truncated = kvs.size() > limit;
+        var first = truncated ? kvs.subList(0, (int) limit) : kvs;
         if (request.getKeysOnly() && request.getSortTarget() == SortTarget.VALUE) {
             first = first.stream().map(KeyValue::withoutValue).toList();
         }
-        return new RangeExecutor.Ranged(first, more || cut, rangeSummary.count(), rangeSummary.revision());
+        return new RangeExecutor.Ranged(first, more || truncated, rangeSummary.count(), rangeSummary.revision());
     }
 
     /// Returns the requested sort order, with ties in key order.

@@ -43,10 +43,10 @@ public final class RangeExecutor {
                 request.getKey().toByteArray(),
                 request.getRangeEnd().toByteArray(),
                 request.getRevision(),
-                rangeCollector.fetches(),
+                rangeCollector.fetchLimit(),
                 request.getCountOnly() ? RangeQuery.Projection.COUNT : RangeQuery.Projection.KEY_VALUES);
         return switch (source.range(query, rangeCollector)) {
-            case Outcome.Refused<RangeSummary>(var why) -> new Outcome.Refused<>(why);
+            case Outcome.Refused<RangeSummary>(var reason) -> new Outcome.Refused<>(reason);
             case Outcome.Done<RangeSummary>(var rangeSummary) ->
                 reservation.isExceeded()
                         ? new Outcome.Refused<>(Refusal.ANSWER_TOO_LARGE)
@@ -70,11 +70,11 @@ public final class RangeExecutor {
 
     private static RangeCursor.Shape shape(RangeRequest request) {
         var keep = RangeCollector.filter(request);
-        var bare = request.getKeysOnly();
+        var keysOnly = request.getKeysOnly();
         if (keep == null) {
-            return bare ? KeyValue::withoutValue : RangeCursor.Shape.AS_STORED;
+            return keysOnly ? KeyValue::withoutValue : RangeCursor.Shape.AS_STORED;
         }
-        return kv -> !keep.test(kv) ? null : bare ? kv.withoutValue() : kv;
+        return kv -> !keep.test(kv) ? null : keysOnly ? kv.withoutValue() : kv;
     }
 
     /// Returns the maximum number of key-values to read, or 0 for the whole range. The limit does not bound the

@@ -29,25 +29,24 @@ public final class ReceivedState {
     private final LoadedIndex loadedIndex;
     private final List<LeaseRow> leases;
     private final List<byte[]> alarms;
-    private final AuthStore.Loaded accounts;
+    private final AuthStore.Loaded auth;
 
-    private ReceivedState(
-            LoadedIndex loadedIndex, List<LeaseRow> leases, List<byte[]> alarms, AuthStore.Loaded accounts) {
+    private ReceivedState(LoadedIndex loadedIndex, List<LeaseRow> leases, List<byte[]> alarms, AuthStore.Loaded auth) {
         this.loadedIndex = loadedIndex;
         this.leases = leases;
         this.alarms = alarms;
-        this.accounts = accounts;
+        this.auth = auth;
     }
 
     static ReceivedState read(Replacement database, StoreLimits limits) throws IOException {
-        try (var file = database.snapshot()) {
+        try (var dbSnapshot = database.snapshot()) {
             return new ReceivedState(
-                    LoadedIndex.of(file, database.path(), limits),
-                    leases(file),
-                    keys(file, Bucket.ALARM),
-                    AuthStore.read(AuthRows.of(file)));
-        } catch (InvalidProtocolBufferException damaged) {
-            throw unreadable(database.path(), damaged);
+                    LoadedIndex.of(dbSnapshot, database.path(), limits),
+                    leases(dbSnapshot),
+                    keys(dbSnapshot, Bucket.ALARM),
+                    AuthStore.read(AuthRows.of(dbSnapshot)));
+        } catch (InvalidProtocolBufferException malformed) {
+            throw unreadable(database.path(), malformed);
         }
     }
 
@@ -64,21 +63,21 @@ public final class ReceivedState {
     }
 
     AuthStore.Loaded accounts() {
-        return accounts;
+        return auth;
     }
 
     /// Returns the v2 store for an installed snapshot. From cluster version 3.6 on, it is built from the member
     /// buckets, because etcd ignores the one in the snapshot message.
     static byte[] v2Store(Backend installed, Snapshot snapshot) throws IOException {
-        try (var file = installed.snapshot()) {
-            return v2Store(file, snapshot);
+        try (var dbSnapshot = installed.snapshot()) {
+            return v2Store(dbSnapshot, snapshot);
         }
     }
 
-    private static byte[] v2Store(dev.cetera.schema.Snapshot file, Snapshot snapshot) throws IOException {
-        var stored = new StoredCluster(file);
+    private static byte[] v2Store(dev.cetera.schema.Snapshot dbSnapshot, Snapshot snapshot) throws IOException {
+        var stored = new StoredCluster(dbSnapshot);
         return stored.isAuthoritative()
-                        && file.consistentIndex() == snapshot.meta().index()
+                        && dbSnapshot.consistentIndex() == snapshot.meta().index()
                 ? Members.toV2Store(stored.membership())
                 : snapshot.data();
     }
@@ -90,63 +89,64 @@ public final class ReceivedState {
     /// @param snapshot the raft snapshot received with the database
     /// @throws IOException if this member could not continue from that state; the message gives the reason
     public static void check(Disk disk, Path path, Snapshot snapshot) throws IOException {
-        try (var file = dev.cetera.schema.Snapshot.of(disk, path)) {
-            var findings = file.check();
-            if (!findings.isEmpty()) {
+        try (var dbSnapshot = dev.cetera.schema.Snapshot.of(disk, path)) {
+            var errors = dbSnapshot.check();
+            if (!errors.isEmpty()) {
                 throw new CorruptionException(
-                        path, -1, findings.size() + " errors in the database; first error: " + findings.getFirst());
+                        path, -1, errors.size() + " errors in the database; first error: " + errors.getFirst());
             }
-            checkBuckets(file, path);
+            checkBuckets(dbSnapshot, path);
             long index = snapshot.meta().index();
-            if (Long.compareUnsigned(file.consistentIndex(), index) < 0) {
-                throw new IOException("the database's consistent index is " + file.consistentIndex()
+            if (Long.compareUnsigned(dbSnapshot.consistentIndex(), index) < 0) {
+                throw new IOException("the database's consistent index is " + dbSnapshot.consistentIndex()
                         + ", below the snapshot index " + index);
             }
             try {
-                var legacy = new V2Store();
-                legacy.recover(v2Store(file, snapshot));
-                new Members(legacy).load();
-                var _ = new StoredCluster(file).downgradeTarget();
-            } catch (V2FormatException damaged) {
-                throw new IOException("cannot read the snapshot's v2 store: " + damaged.getMessage(), damaged);
+                var v2Store = new V2Store();
+                v2Store.recover(v2Store(dbSnapshot, snapshot));
+                new Members(v2Store).load();
+                var _ = new StoredCluster(dbSnapshot).downgradeTarget();
+            } catch (V2FormatException malformed) {
+                throw new IOException("cannot read the snapshot's v2 store: " + malformed.getMessage(), malformed);
             }
         }
     }
 
-    private static void checkBuckets(dev.cetera.schema.Snapshot file, Path path) throws IOException {
+    private static void checkBuckets(dev.cetera.schema.Snapshot dbSnapshot, Path path) throws IOException {
         for (var bucket : Bucket.values()) {
             // Missing buckets are created later, but a database without `meta` or `key` is invalid.
-            if (!file.has(bucket) && (bucket == Bucket.META || bucket == Bucket.KEY)) {
+            if (!dbSnapshot.has(bucket) && (bucket == Bucket.META || bucket == Bucket.KEY)) {
                 throw new CorruptionException(path, -1, "the database has no bucket " + bucket);
             }
         }
-        for (var mark : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
-            file.compaction(mark);
+        for (var metaKey : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
+            dbSnapshot.compaction(metaKey);
         }
-        var cursor = file.cursor(Bucket.KEY);
+        var cursor = dbSnapshot.cursor(Bucket.KEY);
         for (var more = cursor.first(); more; more = cursor.next()) {
             if (!Revision.isKey(cursor.key()) || !KeyValue.of(cursor.value()).isSound()) {
                 throw new CorruptionException(path, -1, "invalid key-value record in bucket key");
             }
         }
         try {
-            new Lessor(0).restore(leases(file));
-            Alarms.restore(keys(file, Bucket.ALARM));
-            var _ = AuthStore.read(AuthRows.of(file));
-        } catch (InvalidProtocolBufferException damaged) {
-            throw unreadable(path, damaged);
+            new Lessor(0).restore(leases(dbSnapshot));
+            Alarms.restore(keys(dbSnapshot, Bucket.ALARM));
+            var _ = AuthStore.read(AuthRows.of(dbSnapshot));
+        } catch (InvalidProtocolBufferException malformed) {
+            throw unreadable(path, malformed);
         }
     }
 
     /// Returns the exception for a database with an undecodable record.
-    static CorruptionException unreadable(Path path, InvalidProtocolBufferException damaged) {
-        return new CorruptionException(path, -1, "cannot decode a lease, alarm, user or role: " + damaged.getMessage());
+    static CorruptionException unreadable(Path path, InvalidProtocolBufferException malformed) {
+        return new CorruptionException(
+                path, -1, "cannot decode a lease, alarm, user or role: " + malformed.getMessage());
     }
 
-    private static List<LeaseRow> leases(dev.cetera.schema.Snapshot file) throws IOException {
+    private static List<LeaseRow> leases(dev.cetera.schema.Snapshot dbSnapshot) throws IOException {
         var rows = new ArrayList<LeaseRow>();
-        if (file.has(Bucket.LEASE)) {
-            var cursor = file.cursor(Bucket.LEASE);
+        if (dbSnapshot.has(Bucket.LEASE)) {
+            var cursor = dbSnapshot.cursor(Bucket.LEASE);
             for (var more = cursor.first(); more; more = cursor.next()) {
                 rows.add(new LeaseRow(cursor.key(), cursor.value()));
             }
@@ -154,10 +154,10 @@ public final class ReceivedState {
         return rows;
     }
 
-    private static List<byte[]> keys(dev.cetera.schema.Snapshot file, Bucket bucket) throws IOException {
+    private static List<byte[]> keys(dev.cetera.schema.Snapshot dbSnapshot, Bucket bucket) throws IOException {
         var keys = new ArrayList<byte[]>();
-        if (file.has(bucket)) {
-            var cursor = file.cursor(bucket);
+        if (dbSnapshot.has(bucket)) {
+            var cursor = dbSnapshot.cursor(bucket);
             for (var more = cursor.first(); more; more = cursor.next()) {
                 keys.add(cursor.key());
             }

@@ -15,14 +15,14 @@ public final class ResponseMemoryBudget {
     private static final long STEP_BYTES = 64 * 1024;
 
     /// The maximum size of one response: a protobuf message is limited to 2 GiB and contains more than the key-values.
-    private static final long MOST_BYTES = Integer.MAX_VALUE - (64L << 20);
+    private static final long MAX_RESPONSE_BYTES = Integer.MAX_VALUE - (64L << 20);
 
     /// The heap overhead of a key-value, excluding its bytes.
     private static final long OBJECT_BYTES = 32;
 
     private final long bytes;
     private final long freeBytes;
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong reserved = new AtomicLong();
 
     public ResponseMemoryBudget(long bytes) {
         this(bytes, FREE_BYTES);
@@ -48,15 +48,15 @@ public final class ResponseMemoryBudget {
     /// Reserves bytes until they are released with [#giveBack]. Returns false if they are not available. Reserving
     /// 0 always succeeds.
     public boolean tryTake(long some) {
-        if (some == 0 || taken.addAndGet(some) <= bytes) {
+        if (some == 0 || reserved.addAndGet(some) <= bytes) {
             return true;
         }
-        taken.addAndGet(-some);
+        reserved.addAndGet(-some);
         return false;
     }
 
     public void giveBack(long some) {
-        taken.addAndGet(-some);
+        reserved.addAndGet(-some);
     }
 
     /// Returns the size up to which a response needs no reservation.
@@ -66,7 +66,7 @@ public final class ResponseMemoryBudget {
 
     /// Returns the number of bytes currently reserved.
     public long taken() {
-        return taken.get();
+        return reserved.get();
     }
 
     /// Creates an empty reservation for one response.
@@ -94,25 +94,25 @@ public final class ResponseMemoryBudget {
 
         /// Reserves memory for one more key-value. Returns false if that fails, and for all later calls.
         boolean admits(KeyValue kv) {
-            long more = bytes(kv);
-            if (!exceeded && used + more > allowed) {
-                long step = Math.max(STEP_BYTES, used + more - allowed);
+            long size = bytes(kv);
+            if (!exceeded && used + size > allowed) {
+                long step = Math.max(STEP_BYTES, used + size - allowed);
                 // A large response counts in full; otherwise many that barely exceed the free size would bypass the
                 // budget.
-                exceeded = used + more > MOST_BYTES || !tryTake((isLong() ? step : freeBytes + step) * copies);
+                exceeded = used + size > MAX_RESPONSE_BYTES || !tryTake((isLong() ? step : freeBytes + step) * copies);
                 allowed += exceeded ? 0 : step;
             }
-            used += exceeded ? 0 : more;
+            used += exceeded ? 0 : size;
             return !exceeded;
         }
 
         /// Stops counting a key-value that was dropped from the response.
-        void drops(KeyValue kv) {
+        void discard(KeyValue kv) {
             used -= bytes(kv);
         }
 
         /// Resets the usage for another attempt at the same response, keeping the reserved memory.
-        Reservation again() {
+        Reservation reset() {
             used = 0;
             exceeded = false;
             return this;

@@ -69,7 +69,7 @@ public final class StateMachine {
     /// @param unfinished a compaction that was accepted but had not finished when the member stopped, or null
     public record Opened(StateMachine machine, @Nullable Compaction unfinished) {}
 
-    private static final double ANSWERS_HEAP_SHARE = 0.375;
+    private static final double RESPONSE_HEAP_SHARE = 0.375;
 
     /// The range end of a single-key range.
     private static final byte[] NO_END = {};
@@ -81,7 +81,7 @@ public final class StateMachine {
     private final Lessor lessor;
     private final Alarms alarms;
     private final AuthStore authStore;
-    private final V2Store legacy;
+    private final V2Store v2Store;
     private final Members members;
     private final Quota quota;
     private final StateMemory memory;
@@ -96,7 +96,7 @@ public final class StateMachine {
     private LogCompatibility logCompatibility;
 
     /// The backend's consistent index when it was loaded. Replaying entries up to it rebuilds only in-memory state.
-    private long contained;
+    private long initialConsistentIndex;
 
     private long growths;
     private @Nullable String lastOperation;
@@ -106,9 +106,9 @@ public final class StateMachine {
             Store store,
             Lessor lessor,
             Alarms alarms,
-            AuthStore.Loaded loadedAccounts,
+            AuthStore.Loaded loadedAuth,
             CredentialProviders credentialProviders,
-            V2Store legacy,
+            V2Store v2Store,
             Members members,
             Quota quota,
             long memoryBytes,
@@ -120,20 +120,20 @@ public final class StateMachine {
         this.store = store;
         this.lessor = lessor;
         this.alarms = alarms;
-        this.authStore = AuthStore.restore(
-                loadedAccounts, this::store, credentialProviders.sessions(), this::clusterVersion, rules);
+        this.authStore =
+                AuthStore.restore(loadedAuth, this::store, credentialProviders.sessions(), this::clusterVersion, rules);
         this.authApplier = new AuthApplier(authStore, credentialProviders.hashing(), this::clusterVersion, rules);
-        this.legacy = legacy;
+        this.v2Store = v2Store;
         this.members = members;
-        this.membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, 0);
+        this.membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, 0);
         this.logCompatibility = new LogCompatibility(members.now().version());
         this.quota = quota;
-        this.memory = new StateMemory(memoryBytes, store, lessor, authStore, legacy);
+        this.memory = new StateMemory(memoryBytes, store, lessor, authStore, v2Store);
         this.budget = budget;
         this.txnApplier = new TxnApplier(lessor, budget);
         this.release = release;
         this.watchers = watchers;
-        this.contained = backend.consistentIndex();
+        this.initialConsistentIndex = backend.consistentIndex();
     }
 
     /// Restores the state machine with the default limits.
@@ -183,26 +183,26 @@ public final class StateMachine {
         var raised = new ArrayList<byte[]>();
         backend.forEach(Bucket.ALARM, (key, _) -> raised.add(key));
         Alarms alarms;
-        AuthStore.Loaded accounts;
+        AuthStore.Loaded loadedAuth;
         try {
             lessor.restore(rows, restored.leases());
             alarms = Alarms.restore(raised);
-            accounts = AuthStore.read(AuthRows.of(backend));
-        } catch (InvalidProtocolBufferException damaged) {
-            throw ReceivedState.unreadable(backend.path(), damaged);
+            loadedAuth = AuthStore.read(AuthRows.of(backend));
+        } catch (InvalidProtocolBufferException malformed) {
+            throw ReceivedState.unreadable(backend.path(), malformed);
         }
         var machine = new StateMachine(
                 backend,
                 restored.store(),
                 lessor,
                 alarms,
-                accounts,
+                loadedAuth,
                 credentialProviders,
                 legacy,
                 members,
                 new Quota(quotaBytes, backend::size),
                 limits.memoryBytes(),
-                ResponseMemoryBudget.ofHeap(ANSWERS_HEAP_SHARE, limits.freeAnswerBytes()),
+                ResponseMemoryBudget.ofHeap(RESPONSE_HEAP_SHARE, limits.freeAnswerBytes()),
                 release,
                 watchers);
         return new Opened(machine, restored.unfinished());
@@ -246,17 +246,17 @@ public final class StateMachine {
     }
 
     public V2Reader v2() {
-        return legacy;
+        return v2Store;
     }
 
     /// Encodes the v2 store as a snapshot carries it: members, cluster version and the keys of the v2 API.
     public byte[] saveLegacy() {
-        return legacy.save();
+        return v2Store.save();
     }
 
     /// Returns whether any v2 key has expired. Expired keys are deleted only when the leader proposes a [V2Store#sync].
     public boolean haveLegacyKeysEnded(long nowUnixNanos) {
-        return legacy.hasEnded(nowUnixNanos);
+        return v2Store.hasEnded(nowUnixNanos);
     }
 
     /// Executes a range request against the latest state and returns the complete result.
@@ -264,7 +264,7 @@ public final class StateMachine {
     /// @param reservation the memory reservation for the key-values of the response
     public Outcome<RangeExecutor.Ranged> read(RangeRequest request, ResponseMemoryBudget.Reservation reservation)
             throws IOException {
-        return store.read(view -> RangeExecutor.range(view::range, request, reservation.again()));
+        return store.read(view -> RangeExecutor.range(view::range, request, reservation.reset()));
     }
 
     /// Executes a transaction that contains only ranges against the latest state.
@@ -288,9 +288,9 @@ public final class StateMachine {
     /// it would succeed or fail for another reason.
     public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
         while (true) {
-            var now = store.view();
-            var refusal = txnApplier.refusesRanges(now, request);
-            if (!now.isOvertaken()) {
+            var view = store.view();
+            var refusal = txnApplier.refusesRanges(view, request);
+            if (!view.isOvertaken()) {
                 return refusal;
             }
         }
@@ -301,9 +301,9 @@ public final class StateMachine {
     /// Replaces the snapshot's membership with the backend's, which is newer. Must be called before the first entry
     /// is applied.
     public void loadMembership(Membership stored) throws IOException {
-        legacy.recover(Members.toV2Store(stored));
+        v2Store.recover(Members.toV2Store(stored));
         members.load();
-        membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, contained);
+        membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, initialConsistentIndex);
     }
 
     /// Returns the index up to which the membership reflects the log, even if those entries are not applied yet. No
@@ -342,18 +342,18 @@ public final class StateMachine {
         });
         lessor.restore(received.leases(), received.contents().leases());
         alarms.replaceBy(received.alarms());
-        contained = backend.consistentIndex();
+        initialConsistentIndex = backend.consistentIndex();
         try {
-            legacy.recover(ReceivedState.v2Store(backend, snapshot));
+            v2Store.recover(ReceivedState.v2Store(backend, snapshot));
             members.load();
-        } catch (V2FormatException damaged) {
-            throw new IOException("cannot read the snapshot's v2 store", damaged);
+        } catch (V2FormatException malformed) {
+            throw new IOException("cannot read the snapshot's v2 store", malformed);
         }
         var version = members.now().version();
         if (version != null) {
             requireServable(version, release);
         }
-        membershipApplier = new MembershipApplier(members, legacy, backend, rules, release, 0);
+        membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, 0);
         logCompatibility = new LogCompatibility(version);
         watchers.restart(store.view().revision());
         return unfinished[0];
@@ -384,7 +384,7 @@ public final class StateMachine {
             applied = switch (entry.type()) {
                 case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
                 case CONF_CHANGE -> membershipApplier.change(entry);
-                case CONF_CHANGE_V2 -> membershipApplier.changeSeveral(entry);
+                case CONF_CHANGE_V2 -> membershipApplier.applyConfChangeV2(entry);
             };
         } catch (EntryRules.UnknownReleaseException unknown) {
             return new ApplyResult.Deferred(unknown.feature);
@@ -396,17 +396,17 @@ public final class StateMachine {
                 && change.type() == ConfChange.Type.ADD_LEARNER) {
             logCompatibility.recordLearner();
         }
-        if (entry.index() > contained && !Objects.equals(versionBefore, clusterVersion())) {
-            versionChanged();
+        if (entry.index() > initialConsistentIndex && !Objects.equals(versionBefore, clusterVersion())) {
+            onClusterVersionChange();
         }
         membershipApplier.end(entry);
-        backend.consistentIndex(Math.max(entry.index(), contained));
+        backend.consistentIndex(Math.max(entry.index(), initialConsistentIndex));
         return applied;
     }
 
     /// Clears lease checkpoints if the new cluster version does not support them. Renewals would no longer clear
     /// them, so a stale checkpoint would shorten its lease after an upgrade.
-    private void versionChanged() {
+    private void onClusterVersionChange() {
         if (VersionPolicy.isDecided(clusterVersion()) && !Feature.LEASE_CHECKPOINTS.in(clusterVersion())) {
             lessor.clearCheckpoints().forEach(row -> backend.put(Bucket.LEASE, row.key(), row.value()));
         }
@@ -423,10 +423,11 @@ public final class StateMachine {
         logCompatibility.record(payload);
         return switch (payload) {
             case EntryPayload.Empty() -> new ApplyResult.NewTerm(entry.term());
-            case EntryPayload.V2(var request) -> membershipApplier.legacy(entry, request, nowUnixNanos);
+            case EntryPayload.V2(var request) -> membershipApplier.applyV2Request(entry, request, nowUnixNanos);
             case EntryPayload.V3 request
             when Members.concerns(request.request()) -> membershipApplier.request(entry, request);
-            case EntryPayload.V3 request when entry.index() > contained -> applyRequest(request, entry, nowNanos);
+            case EntryPayload.V3 request
+            when entry.index() > initialConsistentIndex -> applyRequest(request, entry, nowNanos);
             case EntryPayload.V3(var request) -> {
                 if (authApplier.dependsOnRelease(request)) {
                     logCompatibility.recordReleaseDependent();
@@ -458,21 +459,21 @@ public final class StateMachine {
     private ApplyResult applyRequest(EntryPayload.V3 payload, Entry entry, long nowNanos) throws IOException {
         var request = payload.request();
         lastOperation = Operations.name(request);
-        rules.proposedAs(payload.id());
+        rules.setRequestId(payload.id());
         if (request.hasLeaseCheckpoint()) {
             // Checkpoints are exempt from alarms and permission checks.
             return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
         }
-        var refusal = refusalByAlarm(request);
+        var refusal = checkAlarms(request);
         if (refusal == null) {
-            refusal = refusalByRights(request);
+            refusal = checkPermissions(request);
         }
         if (refusal != null) {
             return new ApplyResult.Request(payload.id(), new Outcome.Refused<>(refusal), false);
         }
-        var account = authApplier.apply(request, entry.index());
-        if (account != null) {
-            return new ApplyResult.Account(payload.id(), account, request);
+        var authOutcome = authApplier.apply(request, entry.index());
+        if (authOutcome != null) {
+            return new ApplyResult.Account(payload.id(), authOutcome, request);
         }
         if (request.hasCompaction()) {
             return compact(payload.id(), request.getCompaction());
@@ -487,32 +488,32 @@ public final class StateMachine {
         // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
         boolean overQuota = !quota.allows(request, Releases.applying(clusterVersion()));
         Outcome<? extends Message> outcome = change(request, entry, nowNanos);
-        boolean exceeded = overQuota && isCarriedOut(outcome);
+        boolean exceeded = overQuota && wasApplied(outcome);
         return new ApplyResult.Request(
                 payload.id(), exceeded ? new Outcome.Refused<>(Refusal.NO_SPACE) : outcome, exceeded);
     }
 
-    private static boolean isCarriedOut(Outcome<?> outcome) {
+    private static boolean wasApplied(Outcome<?> outcome) {
         return switch (outcome) {
             case Outcome.Done<?> _ -> true;
-            case Outcome.Refused<?>(var why) -> why == Refusal.ANSWER_TOO_LARGE;
+            case Outcome.Refused<?>(var reason) -> reason == Refusal.ANSWER_TOO_LARGE;
         };
     }
 
-    private @Nullable Refusal refusalByAlarm(InternalRaftRequest request) {
-        boolean changes = request.hasPut()
+    private @Nullable Refusal checkAlarms(InternalRaftRequest request) {
+        boolean isWrite = request.hasPut()
                 || request.hasDeleteRange()
                 || request.hasTxn()
                 || request.hasCompaction()
                 || request.hasLeaseGrant()
                 || request.hasLeaseRevoke();
-        if (changes && alarms.raised(AlarmType.CORRUPT)) {
+        if (isWrite && alarms.raised(AlarmType.CORRUPT)) {
             return Refusal.CORRUPT;
         }
         return alarms.raised(AlarmType.NOSPACE) && Quota.needsSpace(request, rules) ? Refusal.NO_SPACE : null;
     }
 
-    private @Nullable Refusal refusalByRights(InternalRaftRequest request) {
+    private @Nullable Refusal checkPermissions(InternalRaftRequest request) {
         var authSnapshot = authStore.now();
         return authSnapshot.enabled()
                 ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), lessor::nextKey, rules)
@@ -562,12 +563,12 @@ public final class StateMachine {
 
     @FunctionalInterface
     private interface Step<T> {
-        Outcome<T> take(WriteTxn txn) throws IOException;
+        Outcome<T> run(WriteTxn txn) throws IOException;
     }
 
     private <T> Outcome<T> inTransaction(Step<T> step) throws IOException {
         var txn = store.begin();
-        var outcome = step.take(txn);
+        var outcome = step.run(txn);
         publish(txn.end());
         return outcome;
     }
@@ -581,19 +582,20 @@ public final class StateMachine {
     private ApplyResult compact(long id, CompactionRequest request) {
         boolean hashed = Feature.COMPACTION_HASHES.in(members.now().version());
         return switch (store.compact(request.getRevision(), hashed)) {
-            case Outcome.Refused<Compaction>(var why) -> new ApplyResult.Request(id, new Outcome.Refused<>(why), false);
-            case Outcome.Done<Compaction>(var physicalHalf) -> {
+            case Outcome.Refused<Compaction>(var reason) ->
+                new ApplyResult.Request(id, new Outcome.Refused<>(reason), false);
+            case Outcome.Done<Compaction>(var compaction) -> {
                 var response = CompactionResponse.newBuilder()
                         .setHeader(TxnApplier.header(store.view().revision()));
                 yield new ApplyResult.Compacting(
-                        id, new Outcome.Done<>(response.build()), physicalHalf, request.getPhysical());
+                        id, new Outcome.Done<>(response.build()), compaction, request.getPhysical());
             }
         };
     }
 
     private Outcome<LeaseGrantResponse> grant(LeaseGrantRequest request, long nowNanos) {
         return switch (lessor.grant(request.getID(), request.getTTL(), nowNanos)) {
-            case GrantResult.Refused(var why) -> new Outcome.Refused<>(why);
+            case GrantResult.Refused(var reason) -> new Outcome.Refused<>(reason);
             case GrantResult.Granted(long id, long ttlSeconds, var row) -> {
                 backend.put(Bucket.LEASE, row.key(), row.value());
                 yield new Outcome.Done<>(LeaseGrantResponse.newBuilder()

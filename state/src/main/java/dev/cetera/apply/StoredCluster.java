@@ -53,8 +53,8 @@ public final class StoredCluster {
         var row = get(Bucket.CLUSTER, MemberRows.DOWNGRADE_KEY.getBytes(UTF_8));
         try {
             return row == null ? null : MemberRows.readDowngradeTarget(row);
-        } catch (V2FormatException damaged) {
-            throw file.corrupt(String.valueOf(damaged.getMessage()));
+        } catch (V2FormatException malformed) {
+            throw file.corrupt(String.valueOf(malformed.getMessage()));
         }
     }
 
@@ -64,8 +64,8 @@ public final class StoredCluster {
     public Membership membership() throws IOException {
         try {
             return readMembership();
-        } catch (V2FormatException damaged) {
-            throw file.corrupt(String.valueOf(damaged.getMessage()));
+        } catch (V2FormatException malformed) {
+            throw file.corrupt(String.valueOf(malformed.getMessage()));
         }
     }
 

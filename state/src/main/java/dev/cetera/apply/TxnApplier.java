@@ -59,7 +59,7 @@ final class TxnApplier {
 
     /// Executes a transaction that contains only ranges against one view. May be called from any thread.
     Outcome<TxnResponse> read(View view, TxnRequest request) throws IOException {
-        var path = decide(view::range, request);
+        var path = choosePath(view::range, request);
         if (view.isOvertaken()) {
             // The compared revisions may have been compacted concurrently.
             return new Outcome.Refused<>(Refusal.COMPACTED);
@@ -72,8 +72,8 @@ final class TxnApplier {
         try (var reservation = budget.share(COPIES)) {
             for (var op : path.ops()) {
                 switch (RangeExecutor.range(view::range, op.getRequestRange(), reservation)) {
-                    case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
-                        return new Outcome.Refused<>(why);
+                    case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> {
+                        return new Outcome.Refused<>(reason);
                     }
                     case Outcome.Done<RangeExecutor.Ranged>(var found) ->
                         response.addResponses(ResponseOp.newBuilder().setResponseRange(response(found)));
@@ -87,12 +87,12 @@ final class TxnApplier {
     /// if it would succeed or fail for another reason. May be called from any thread.
     @Nullable
     Refusal refusesRanges(View view, TxnRequest request) throws IOException {
-        var path = decide(view::range, request);
+        var path = choosePath(view::range, request);
         return check(view::range, path) != null ? null : checkRanges(path, view.revision(), view.compactRevision());
     }
 
     Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request) throws IOException {
-        var path = decide(txn::range, request);
+        var path = choosePath(txn::range, request);
         var refusal = check(txn::range, path);
         if (refusal == null) {
             refusal = checkRanges(path, before.revision(), before.compactRevision());
@@ -111,10 +111,10 @@ final class TxnApplier {
 
     // First pass: comparisons
 
-    private static Path decide(RangeExecutor.Source source, TxnRequest request) throws IOException {
+    private static Path choosePath(RangeExecutor.Source source, TxnRequest request) throws IOException {
         boolean succeeded = true;
         for (var compare : request.getCompareList()) {
-            if (!holds(source, compare)) {
+            if (!evaluate(source, compare)) {
                 succeeded = false;
                 break;
             }
@@ -123,7 +123,7 @@ final class TxnApplier {
         var nested = new ArrayList<Path>();
         for (var op : ops) {
             if (op.hasRequestTxn()) {
-                nested.add(decide(source, op.getRequestTxn()));
+                nested.add(choosePath(source, op.getRequestTxn()));
             }
         }
         return new Path(succeeded, ops, nested);
@@ -132,29 +132,31 @@ final class TxnApplier {
     /// Returns whether every key in the range satisfies the comparison. A missing key has zero for all numeric
     /// fields, and fails any value comparison. Versions and revisions, which almost every transaction compares, are
     /// served from the index without reading the backend.
-    private static boolean holds(RangeExecutor.Source source, Compare compare) throws IOException {
+    private static boolean evaluate(RangeExecutor.Source source, Compare compare) throws IOException {
         var keyValues = RangeQuery.between(
                 compare.getKey().toByteArray(), compare.getRangeEnd().toByteArray());
         var range = switch (compare.getTarget()) {
             case VERSION, CREATE, MOD -> keyValues.numbersOnly();
             case VALUE, LEASE, UNRECOGNIZED -> keyValues;
         };
-        var met = new Object() {
+        var matches = new Object() {
             boolean any;
             boolean all = true;
         };
         var read = source.range(range, kv -> {
-            met.any = true;
-            met.all = holds(compare, kv);
-            return met.all;
+            matches.any = true;
+            matches.all = evaluate(compare, kv);
+            return matches.all;
         });
         if (read instanceof Outcome.Refused) {
             return false;
         }
-        return met.any ? met.all : compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, null);
+        return matches.any
+                ? matches.all
+                : compare.getTarget() != Compare.CompareTarget.VALUE && evaluate(compare, null);
     }
 
-    private static boolean holds(Compare compare, @Nullable KeyValue kv) {
+    private static boolean evaluate(Compare compare, @Nullable KeyValue kv) {
         int order = switch (compare.getTarget()) {
             case VALUE ->
                 ByteString.unsignedLexicographicalComparator()
@@ -212,10 +214,10 @@ final class TxnApplier {
             if (op.hasRequestTxn()) {
                 refusal = checkRanges(path.nested().get(nested++), revision, compactRevision);
             } else if (op.hasRequestRange() && op.getRequestRange().getRevision() != 0) {
-                long asked = op.getRequestRange().getRevision();
-                if (asked > revision) {
+                long requested = op.getRequestRange().getRevision();
+                if (requested > revision) {
                     refusal = Refusal.FUTURE_REVISION;
-                } else if (asked < compactRevision) {
+                } else if (requested < compactRevision) {
                     refusal = Refusal.COMPACTED;
                 }
             }
@@ -256,9 +258,9 @@ final class TxnApplier {
         }
         return switch (RangeExecutor.range(txn::range, request, reservation)) {
             case Outcome.Done<RangeExecutor.Ranged>(var found) -> response(found);
-            case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
-                if (why != Refusal.ANSWER_TOO_LARGE) {
-                    throw new IllegalStateException("a range failed after validation: " + why);
+            case Outcome.Refused<RangeExecutor.Ranged>(var reason) -> {
+                if (reason != Refusal.ANSWER_TOO_LARGE) {
+                    throw new IllegalStateException("a range failed after validation: " + reason);
                 }
                 yield RangeResponse.getDefaultInstance();
             }
@@ -331,9 +333,9 @@ final class TxnApplier {
             });
         }
         var deleted = txn.deleteRange(key, end);
-        for (var gone : deleted) {
-            if (gone.leased()) {
-                lessor.detach(gone.key());
+        for (var deletedKey : deleted) {
+            if (deletedKey.leased()) {
+                lessor.detach(deletedKey.key());
             }
         }
         return response.setDeleted(deleted.size())
@@ -364,8 +366,8 @@ final class TxnApplier {
             var in = UnsafeByteOperations.unsafeWrap(kv.encoded()).newCodedInput();
             in.enableAliasing(true);
             return dev.cetera.api.mvccpb.KeyValue.parseFrom(in);
-        } catch (IOException damaged) {
-            throw new IllegalStateException("cannot decode a stored key-value", damaged);
+        } catch (IOException malformed) {
+            throw new IllegalStateException("cannot decode a stored key-value", malformed);
         }
     }
 }

@@ -27,7 +27,7 @@ public final class AuthSnapshot {
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
-    private final ConcurrentHashMap<String, Keys> keys = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, Keys> rangeCache = new ConcurrentHashMap<>();
 
     /// Caches [#bytes]; negative until it is computed.
     private volatile long bytes = -1;
@@ -154,14 +154,14 @@ public final class AuthSnapshot {
         var user = users.get(who.user());
         return user == null || isRoot(user)
                 ? null
-                : granted(user, who).writable().endAround(key);
+                : cachedRanges(user, who).writable().endAround(key);
     }
 
     /// Checks access to all keys of a range.
     ///
     /// @param end as in a request: empty for a single key, one zero byte for no upper bound
     @Nullable
-    Refusal may(AuthInfo who, byte[] key, byte[] end, Kind kind, ApplyRules rules) {
+    Refusal checkRange(AuthInfo who, byte[] key, byte[] end, Kind kind, ApplyRules rules) {
         if (!enabled) {
             return null;
         }
@@ -178,7 +178,7 @@ public final class AuthSnapshot {
         if (isRoot(user)) {
             return null;
         }
-        var granted = granted(user, who);
+        var granted = cachedRanges(user, who);
         var spans = kind == Kind.READ ? granted.readable() : granted.writable();
         boolean permitted = spans.covers(key, end)
                 && (!PermissionTree.isInverted(key, end) || permitsInverted(permissions(user, kind), key, end, rules));
@@ -191,11 +191,11 @@ public final class AuthSnapshot {
         return (newer == older || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS)) ? newer : older;
     }
 
-    private Keys granted(User user, AuthInfo who) {
-        return keys.computeIfAbsent(who.user(), _ -> keysOf(user));
+    private Keys cachedRanges(User user, AuthInfo who) {
+        return rangeCache.computeIfAbsent(who.user(), _ -> permittedRangesOf(user));
     }
 
-    private Keys keysOf(User user) {
+    private Keys permittedRangesOf(User user) {
         return new Keys(rangesOf(user, Kind.READ), rangesOf(user, Kind.WRITE));
     }
 

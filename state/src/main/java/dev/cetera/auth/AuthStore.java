@@ -55,8 +55,8 @@ public final class AuthStore {
 
     private static final String ENABLED = "authEnabled";
     private static final String REVISION = "authRevision";
-    private static final byte[] YES = {1};
-    private static final byte[] NO = {0};
+    private static final byte[] AUTH_ENABLED = {1};
+    private static final byte[] AUTH_DISABLED = {0};
 
     /// Names are backend keys, so bolt's maximum key size applies.
     private static final int MAX_NAME_BYTES = 32768;
@@ -81,7 +81,7 @@ public final class AuthStore {
         this.cluster = cluster;
         this.rows = rows;
         this.tokenListener = tokenListener;
-        this.now = take(loaded);
+        this.now = load(loaded);
     }
 
     /// The decoded auth state.
@@ -105,7 +105,7 @@ public final class AuthStore {
         var flag = stored.settings().get(ENABLED);
         var number = stored.settings().get(REVISION);
         return new Loaded(
-                flag != null && Arrays.equals(flag, YES),
+                flag != null && Arrays.equals(flag, AUTH_ENABLED),
                 number != null && number.length >= Long.BYTES
                         ? ByteBuffer.wrap(number).getLong()
                         : 0,
@@ -124,7 +124,7 @@ public final class AuthStore {
             ApplyRules rules) {
         var authStore = new AuthStore(rows, tokenListener, cluster, rules, loaded);
         if (authStore.revision == 0) {
-            authStore.changed();
+            authStore.commitRevision();
         }
         tokenListener.restart(authStore.enabled);
         return authStore;
@@ -132,11 +132,11 @@ public final class AuthStore {
 
     /// Replaces the state with that of a snapshot received from another member.
     public void replaceBy(Loaded loaded) {
-        now = take(loaded);
+        now = load(loaded);
         tokenListener.restart(enabled);
     }
 
-    private AuthSnapshot take(Loaded loaded) {
+    private AuthSnapshot load(Loaded loaded) {
         users = loaded.users();
         roles = loaded.roles();
         enabled = loaded.enabled();
@@ -165,7 +165,7 @@ public final class AuthStore {
             return Refusal.ROOT_ROLE_MISSING;
         }
         enabled = true;
-        rows.store(Table.SETTINGS, bytes(ENABLED), YES);
+        rows.store(Table.SETTINGS, bytes(ENABLED), AUTH_ENABLED);
         now = new AuthSnapshot(true, revision, users, roles);
         tokenListener.enabled();
         return null;
@@ -174,8 +174,8 @@ public final class AuthStore {
     public void disable() {
         if (enabled) {
             enabled = false;
-            rows.store(Table.SETTINGS, bytes(ENABLED), NO);
-            changed();
+            rows.store(Table.SETTINGS, bytes(ENABLED), AUTH_DISABLED);
+            commitRevision();
             tokenListener.disabled();
         }
     }
@@ -211,7 +211,7 @@ public final class AuthStore {
         }
         var user = User.newBuilder().setName(GoString.bytes(name)).setPassword(hash);
         put((options == null ? user : user.setOptions(options)).build());
-        changed();
+        commitRevision();
         return null;
     }
 
@@ -222,11 +222,11 @@ public final class AuthStore {
         if (!users.containsKey(name)) {
             return Refusal.USER_NOT_FOUND;
         }
-        var rest = new HashMap<>(users);
-        rest.remove(name);
-        users = rest;
+        var remaining = new HashMap<>(users);
+        remaining.remove(name);
+        users = remaining;
         rows.store(Table.USERS, bytes(name), null);
-        changed();
+        commitRevision();
         tokenListener.ended(name);
         return null;
     }
@@ -244,7 +244,7 @@ public final class AuthStore {
             updated.clearOptions();
         }
         put(updated.build());
-        changed();
+        commitRevision();
         tokenListener.ended(name);
         return null;
     }
@@ -265,7 +265,7 @@ public final class AuthStore {
         more.add(role);
         more.sort(AuthSnapshot::compareNames);
         put(withRoles(user, more));
-        changed();
+        commitRevision();
         return null;
     }
 
@@ -280,8 +280,8 @@ public final class AuthStore {
         if (!user.getRolesList().contains(role)) {
             return Refusal.ROLE_NOT_GRANTED;
         }
-        put(without(user, role));
-        changed();
+        put(withoutRole(user, role));
+        commitRevision();
         return null;
     }
 
@@ -299,7 +299,7 @@ public final class AuthStore {
         return changed.build();
     }
 
-    private User without(User user, String role) {
+    private User withoutRole(User user, String role) {
         return withRoles(
                 user,
                 user.getRolesList().stream().filter(each -> !each.equals(role)).toList());
@@ -318,7 +318,7 @@ public final class AuthStore {
             return Refusal.ROLE_EXISTS;
         }
         put(Role.newBuilder().setName(GoString.bytes(name)).build());
-        changed();
+        commitRevision();
         return null;
     }
 
@@ -330,16 +330,16 @@ public final class AuthStore {
         if (!roles.containsKey(name)) {
             return Refusal.ROLE_NOT_FOUND;
         }
-        var rest = new HashMap<>(roles);
-        rest.remove(name);
-        roles = rest;
+        var remaining = new HashMap<>(roles);
+        remaining.remove(name);
+        roles = remaining;
         rows.store(Table.ROLES, bytes(name), null);
         for (var user : List.copyOf(users.values())) {
             if (user.getRolesList().contains(name)) {
-                put(without(user, name));
+                put(withoutRole(user, name));
             }
         }
-        changed();
+        commitRevision();
         return null;
     }
 
@@ -371,7 +371,7 @@ public final class AuthStore {
                 .clearKeyPermission()
                 .addAllKeyPermission(permissions)
                 .build());
-        changed();
+        commitRevision();
         return null;
     }
 
@@ -381,15 +381,15 @@ public final class AuthStore {
         if (role == null) {
             return Refusal.ROLE_NOT_FOUND;
         }
-        var rest = role.getKeyPermissionList().stream()
+        var remaining = role.getKeyPermissionList().stream()
                 .filter(each ->
                         !each.getKey().equals(key) || !each.getRangeEnd().equals(end))
                 .toList();
-        if (rest.size() == role.getKeyPermissionCount()) {
+        if (remaining.size() == role.getKeyPermissionCount()) {
             return Refusal.PERMISSION_NOT_GRANTED;
         }
-        put(role.toBuilder().clearKeyPermission().addAllKeyPermission(rest).build());
-        changed();
+        put(role.toBuilder().clearKeyPermission().addAllKeyPermission(remaining).build());
+        commitRevision();
         return null;
     }
 
@@ -440,10 +440,10 @@ public final class AuthStore {
         var more = new HashMap<>(users);
         more.put(GoString.of(user.getName()), user);
         users = more;
-        rows.store(Table.USERS, user.getName().toByteArray(), encoded(user));
+        rows.store(Table.USERS, user.getName().toByteArray(), encode(user));
     }
 
-    private static byte[] encoded(User user) {
+    private static byte[] encode(User user) {
         if (user.getRolesList().stream().allMatch(GoString::isText)) {
             return user.toByteArray();
         }
@@ -465,7 +465,7 @@ public final class AuthStore {
         rows.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
     }
 
-    private void changed() {
+    private void commitRevision() {
         revision++;
         rows.store(
                 Table.SETTINGS,

@@ -112,20 +112,20 @@ public final class Authorization {
                     : lease(request.getLeaseRevoke().getID());
         }
         if (request.hasAuthUserGet()) {
-            return unlessOwn(request.getAuthUserGet().getName().equals(who.user()));
+            return requireRootUnlessOwn(request.getAuthUserGet().getName().equals(who.user()));
         }
         if (request.hasAuthRoleGet()) {
-            return unlessOwn(
+            return requireRootUnlessOwn(
                     authSnapshot.hasRole(who.user(), request.getAuthRoleGet().getRole()));
         }
         if (isAdministration(request)) {
             return authSnapshot.isRoot(who);
         }
-        return admission ? demandedHere(request) : null;
+        return admission ? checkAdmissionOnly(request) : null;
     }
 
     /// Checks, at admission only, the requests that etcd 3.3 allows for anyone but later releases restrict.
-    private @Nullable Refusal demandedHere(InternalRaftRequestOrBuilder request) {
+    private @Nullable Refusal checkAdmissionOnly(InternalRaftRequestOrBuilder request) {
         if (request.hasCompaction()) {
             return authSnapshot.isRoot(who);
         }
@@ -135,7 +135,7 @@ public final class Authorization {
         return request.hasLeaseGrant() ? somebody() : null;
     }
 
-    private @Nullable Refusal unlessOwn(boolean own) {
+    private @Nullable Refusal requireRootUnlessOwn(boolean own) {
         var refusal = authSnapshot.isRoot(who);
         return refusal != null && own ? null : refusal;
     }
@@ -162,28 +162,28 @@ public final class Authorization {
 
     /// Checks a range request.
     public @Nullable Refusal range(RangeRequest range) {
-        return read(range.getKey(), range.getRangeEnd());
+        return checkRead(range.getKey(), range.getRangeEnd());
     }
 
     /// Checks a put request.
     public @Nullable Refusal put(PutRequest put) {
-        var refusal = write(put.getKey(), ByteString.EMPTY);
-        return refusal != null ? refusal : putOptions(put);
+        var refusal = checkWrite(put.getKey(), ByteString.EMPTY);
+        return refusal != null ? refusal : checkPutOptions(put);
     }
 
-    private @Nullable Refusal putOptions(PutRequest put) {
+    private @Nullable Refusal checkPutOptions(PutRequest put) {
         var refusal = put.getLease() == 0 ? null : lease(put.getLease());
         if (refusal == null && put.getPrevKv()) {
-            refusal = read(put.getKey(), ByteString.EMPTY);
+            refusal = checkRead(put.getKey(), ByteString.EMPTY);
         }
         return refusal;
     }
 
     /// Checks a delete request.
     public @Nullable Refusal delete(DeleteRangeRequest delete) {
-        var refusal = write(delete.getKey(), delete.getRangeEnd());
+        var refusal = checkWrite(delete.getKey(), delete.getRangeEnd());
         if (refusal == null && delete.getPrevKv()) {
-            refusal = read(delete.getKey(), delete.getRangeEnd());
+            refusal = checkRead(delete.getKey(), delete.getRangeEnd());
         }
         return refusal;
     }
@@ -194,20 +194,20 @@ public final class Authorization {
             return null;
         }
         for (var compare : txn.getCompareList()) {
-            var refusal = read(compare.getKey(), compare.getRangeEnd());
+            var refusal = checkRead(compare.getKey(), compare.getRangeEnd());
             if (refusal != null) {
                 return refusal;
             }
         }
-        var refusal = branch(txn.getSuccessList());
-        return refusal != null ? refusal : branch(txn.getFailureList());
+        var refusal = checkBranch(txn.getSuccessList());
+        return refusal != null ? refusal : checkBranch(txn.getFailureList());
     }
 
-    private @Nullable Refusal branch(List<RequestOp> ops) {
+    private @Nullable Refusal checkBranch(List<RequestOp> ops) {
         for (var op : ops) {
             var refusal = switch (op.getRequestCase()) {
                 case REQUEST_RANGE -> range(op.getRequestRange());
-                case REQUEST_PUT -> putInTxn(op.getRequestPut());
+                case REQUEST_PUT -> checkPutInTxn(op.getRequestPut());
                 case REQUEST_DELETE_RANGE -> delete(op.getRequestDeleteRange());
                 case REQUEST_TXN -> ifChecked(txn(op.getRequestTxn()), Feature.CHECKS_NESTED_TXN);
                 case REQUEST_NOT_SET -> null;
@@ -219,9 +219,9 @@ public final class Authorization {
         return null;
     }
 
-    private @Nullable Refusal putInTxn(PutRequest put) {
-        var refusal = write(put.getKey(), ByteString.EMPTY);
-        return refusal != null ? refusal : ifChecked(putOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
+    private @Nullable Refusal checkPutInTxn(PutRequest put) {
+        var refusal = checkWrite(put.getKey(), ByteString.EMPTY);
+        return refusal != null ? refusal : ifChecked(checkPutOptions(put), Feature.CHECKS_TXN_PUT_OPTIONS);
     }
 
     /// Discards the error of a check that the applying release does not perform.
@@ -231,7 +231,7 @@ public final class Authorization {
 
     /// Checks a watch, which requires read permission on its range.
     public @Nullable Refusal watch(byte[] key, byte[] end) {
-        return authSnapshot.may(who, key, end, Kind.READ, rules);
+        return authSnapshot.checkRange(who, key, end, Kind.READ, rules);
     }
 
     // Leases
@@ -251,7 +251,7 @@ public final class Authorization {
         var refusal = somebody();
         if (refusal == null && authSnapshot.enabled()) {
             for (var key : keys) {
-                refusal = authSnapshot.may(who, key, NO_END, Kind.READ, rules);
+                refusal = authSnapshot.checkRange(who, key, NO_END, Kind.READ, rules);
                 if (refusal != null) {
                     return refusal;
                 }
@@ -263,7 +263,7 @@ public final class Authorization {
     /// Checks write permission on all keys of a lease, which is required to revoke it or attach a key to it. Every
     /// put with the lease runs this check and there may be many keys, so it examines one key per granted range.
     public @Nullable Refusal lease(long id) {
-        var refusal = authSnapshot.enabled() ? writeLeasedKeys(id) : null;
+        var refusal = authSnapshot.enabled() ? checkLeasedKeysWritable(id) : null;
         if (refusal == null || admission) {
             return refusal;
         }
@@ -272,10 +272,10 @@ public final class Authorization {
         return skipped ? null : refusal;
     }
 
-    private @Nullable Refusal writeLeasedKeys(long id) {
+    private @Nullable Refusal checkLeasedKeysWritable(long id) {
         var key = leases.next(id, FIRST);
         while (key != null) {
-            var refusal = authSnapshot.may(who, key, NO_END, Kind.WRITE, rules);
+            var refusal = authSnapshot.checkRange(who, key, NO_END, Kind.WRITE, rules);
             if (refusal != null) {
                 return refusal;
             }
@@ -302,15 +302,15 @@ public final class Authorization {
         return authSnapshot.isSomebody(who);
     }
 
-    private @Nullable Refusal read(ByteString key, ByteString end) {
+    private @Nullable Refusal checkRead(ByteString key, ByteString end) {
         return authSnapshot.enabled()
-                ? authSnapshot.may(who, key.toByteArray(), end.toByteArray(), Kind.READ, rules)
+                ? authSnapshot.checkRange(who, key.toByteArray(), end.toByteArray(), Kind.READ, rules)
                 : null;
     }
 
-    private @Nullable Refusal write(ByteString key, ByteString end) {
+    private @Nullable Refusal checkWrite(ByteString key, ByteString end) {
         return authSnapshot.enabled()
-                ? authSnapshot.may(who, key.toByteArray(), end.toByteArray(), Kind.WRITE, rules)
+                ? authSnapshot.checkRange(who, key.toByteArray(), end.toByteArray(), Kind.WRITE, rules)
                 : null;
     }
 }

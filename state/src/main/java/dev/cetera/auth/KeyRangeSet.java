@@ -41,11 +41,11 @@ final class KeyRangeSet {
             granted.sort(Comparator.comparing(Span::begin, Arrays::compareUnsigned));
             var merged = new ArrayList<Span>();
             for (var span : granted) {
-                var before = merged.isEmpty() ? null : merged.getLast();
-                if (before == null || compareEnds(before.end(), span.begin()) < 0) {
+                var previous = merged.isEmpty() ? null : merged.getLast();
+                if (previous == null || compareEnds(previous.end(), span.begin()) < 0) {
                     merged.add(span);
-                } else if (compareEnds(span.end(), before.end()) > 0) {
-                    merged.set(merged.size() - 1, new Span(before.begin(), span.end()));
+                } else if (compareEnds(span.end(), previous.end()) > 0) {
+                    merged.set(merged.size() - 1, new Span(previous.begin(), span.end()));
                 }
             }
             return merged.isEmpty() ? NONE : new KeyRangeSet(List.copyOf(merged));
@@ -61,7 +61,7 @@ final class KeyRangeSet {
     ///
     /// @param end as in a request: empty for a single key, one zero byte for no upper bound
     boolean covers(byte[] key, byte[] end) {
-        var span = key.length == 0 ? null : at(key);
+        var span = key.length == 0 ? null : spanContaining(key);
         if (span == null) {
             return false;
         }
@@ -70,12 +70,12 @@ final class KeyRangeSet {
 
     /// Returns the end of the span that contains `key`; null if it is unbounded or there is no such span.
     byte @Nullable [] endAround(byte[] key) {
-        var span = at(key);
+        var span = spanContaining(key);
         return span == null ? null : span.end();
     }
 
     /// Returns the span that contains `key`, or null.
-    private @Nullable Span at(byte[] key) {
+    private @Nullable Span spanContaining(byte[] key) {
         int low = 0;
         int high = spans.size() - 1;
         while (low <= high) {

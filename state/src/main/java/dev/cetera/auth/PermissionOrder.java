@@ -15,7 +15,7 @@ import java.util.List;
 /// longer lists is not reproduced.
 final class PermissionOrder {
     private static final int GAP = 6;
-    private static final int MOST = 12;
+    private static final int MAX_GAP_PASS_SIZE = 12;
 
     private static final Comparator<Permission> BY_KEY =
             Comparator.comparing(Permission::getKey, ByteString.unsignedLexicographicalComparator());
@@ -24,21 +24,21 @@ final class PermissionOrder {
 
     /// @param stable whether to sort as Go 1.19 and later do, which keep the order of up to twelve equal elements
     static void put(List<Permission> permissions, Permission granted, boolean stable) {
-        int at = 0;
-        while (at < permissions.size() && BY_KEY.compare(permissions.get(at), granted) < 0) {
-            at++;
+        int index = 0;
+        while (index < permissions.size() && BY_KEY.compare(permissions.get(index), granted) < 0) {
+            index++;
         }
         var clean = Permission.newBuilder()
                 .setPermTypeValue(granted.getPermTypeValue())
                 .setKey(granted.getKey())
                 .setRangeEnd(granted.getRangeEnd())
                 .build();
-        if (at < permissions.size() && isSameRange(permissions.get(at), granted)) {
-            permissions.set(at, clean);
+        if (index < permissions.size() && isSameRange(permissions.get(index), granted)) {
+            permissions.set(index, clean);
         } else {
             permissions.add(clean);
             if (!stable) {
-                exchangeFarApart(permissions);
+                gapPass(permissions);
             }
             permissions.sort(BY_KEY);
         }
@@ -46,9 +46,11 @@ final class PermissionOrder {
 
     /// Reproduces the gap pass of Go's sort. All elements but the last are sorted, so only the last can be less
     /// than the one six positions before it.
-    private static void exchangeFarApart(List<Permission> permissions) {
+    private static void gapPass(List<Permission> permissions) {
         int last = permissions.size() - 1;
-        if (last >= GAP && last < MOST && BY_KEY.compare(permissions.get(last), permissions.get(last - GAP)) < 0) {
+        if (last >= GAP
+                && last < MAX_GAP_PASS_SIZE
+                && BY_KEY.compare(permissions.get(last), permissions.get(last - GAP)) < 0) {
             Collections.swap(permissions, last, last - GAP);
         }
     }

@@ -56,19 +56,19 @@ final class PermissionTree {
     }
 
     boolean permitsInverted(byte[] key, byte[] end) {
-        return finds(root, key, end);
+        return search(root, key, end);
     }
 
-    private static boolean finds(@Nullable Node node, byte[] key, byte[] end) {
+    private static boolean search(@Nullable Node node, byte[] key, byte[] end) {
         if (node == null) {
             return false;
         }
         if (KEY_ORDER.compare(key, node.begin) < 0) {
-            return finds(node.children[LEFT], key, end);
+            return search(node.children[LEFT], key, end);
         }
         return KEY_ORDER.compare(key, node.end) < 0
                 || (KEY_ORDER.compare(node.begin, end) < 0
-                        && (finds(node.children[LEFT], key, end) || finds(node.children[RIGHT], key, end)));
+                        && (search(node.children[LEFT], key, end) || search(node.children[RIGHT], key, end)));
     }
 
     /// Returns the new root of the subtree. A red child with a red child of its own is repaired at the grandparent.

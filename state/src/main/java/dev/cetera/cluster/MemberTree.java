@@ -49,31 +49,31 @@ final class MemberTree {
     // Writes, which cannot fail because the v2 store was validated
 
     void add(Member member) {
-        demandDone(store.create(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
+        requireDone(store.create(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
     }
 
     void remove(long id) {
-        demandDone(store.delete(path(id)));
+        requireDone(store.delete(path(id)));
         markRemoved(id);
     }
 
     void markRemoved(long id) {
-        demandDone(store.create(REMOVED + "/" + MemberId.text(id), ""));
+        requireDone(store.create(REMOVED + "/" + MemberId.text(id), ""));
     }
 
     void updateRaftAttributes(Member member) {
-        demandDone(store.update(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
+        requireDone(store.update(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
     }
 
     void setAttributes(Member member) {
-        demandDone(store.set(attributesPath(member.id()), member.attributes().json()));
+        requireDone(store.set(attributesPath(member.id()), member.attributes().json()));
     }
 
     void setVersion(Version version) {
-        demandDone(store.set(VERSION, version.text()));
+        requireDone(store.set(VERSION, version.text()));
     }
 
-    private static void demandDone(V2Outcome outcome) {
+    private static void requireDone(V2Outcome outcome) {
         if (!(outcome instanceof V2Outcome.Done)) {
             throw new IllegalStateException("the v2 store is inconsistent with the membership: " + outcome);
         }

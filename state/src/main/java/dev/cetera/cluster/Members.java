@@ -120,7 +120,7 @@ public final class Members {
             case UPDATE_NODE ->
                 member == null
                         ? MembershipRefusal.ID_NOT_FOUND
-                        : urlTaken(context(change).member()) ? MembershipRefusal.PEER_URL_EXISTS : null;
+                        : isPeerUrlInUse(context(change).member()) ? MembershipRefusal.PEER_URL_EXISTS : null;
         };
     }
 
@@ -135,23 +135,23 @@ public final class Members {
         if (present != null) {
             return MembershipRefusal.ID_EXISTS;
         }
-        return urlTaken(added) ? MembershipRefusal.PEER_URL_EXISTS : null;
+        return isPeerUrlInUse(added) ? MembershipRefusal.PEER_URL_EXISTS : null;
     }
 
     /// Returns whether another member has one of these peer URLs, compared as exact strings.
-    private boolean urlTaken(Member changed) {
+    private boolean isPeerUrlInUse(Member changed) {
         return now.members().stream()
                 .filter(other -> other.id() != changed.id())
                 .anyMatch(other -> other.peerUrls().stream().anyMatch(changed.peerUrls()::contains));
     }
 
     private boolean isAtLearnerLimit(ApplyRules rules) {
-        boolean atConfigured = learners() >= maxLearners;
-        boolean atOne = learners() >= 1;
+        boolean atConfigured = learnerCount() >= maxLearners;
+        boolean atOne = learnerCount() >= 1;
         return (atConfigured == atOne || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT)) ? atConfigured : atOne;
     }
 
-    private long learners() {
+    private long learnerCount() {
         return now.members().stream().filter(Member::learner).count();
     }
 
@@ -202,11 +202,11 @@ public final class Members {
                 return null;
             }
         }
-        var made = new ArrayList<MembershipChange>();
+        var applied = new ArrayList<MembershipChange>();
         for (var change : changes) {
-            made.add(apply(change));
+            applied.add(apply(change));
         }
-        return made;
+        return applied;
     }
 
     private MembershipChange add(Member member) {
@@ -324,7 +324,8 @@ public final class Members {
     public MembershipChange apply(InternalRaftRequest request) throws V2FormatException {
         if (request.hasClusterVersionSet()) {
             var set = request.getClusterVersionSet();
-            return set.hasPrecondition() && !holds(set.getPrecondition(), MemberRows.readVersion(set.getVer()))
+            return set.hasPrecondition()
+                            && !isPreconditionMet(set.getPrecondition(), MemberRows.readVersion(set.getVer()))
                     ? new MembershipChange.PreconditionFailed()
                     : setVersion(set.getVer());
         }
@@ -338,7 +339,7 @@ public final class Members {
         return new MembershipChange.DowngradeSet(List.of(MemberRows.downgrade(target)));
     }
 
-    private boolean holds(VersionPrecondition expected, Version target) {
+    private boolean isPreconditionMet(VersionPrecondition expected, Version target) {
         return expected.equals(precondition(now))
                 && VersionRequirements.unmet(now, store.hasUserKeys(), target).isEmpty();
     }

@@ -15,7 +15,7 @@ public final class PeerUrls {
     private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
 
     /// Text that Go's URL parser rejects in the host or user info. An etcd member crashes on such a URL in the log.
-    private static final Pattern UNREADABLE =
+    private static final Pattern INVALID_AUTHORITY =
             Pattern.compile("%(?!25|[89a-fA-F][0-9a-fA-F]).{0,2}|[\\x00-\\x20\"<>\\\\^`{|}\\x7f]", Pattern.DOTALL);
 
     /// Brackets are invalid only in the user info; in the host they enclose an IPv6 address.
@@ -49,11 +49,11 @@ public final class PeerUrls {
             throw noHostAndPort(text);
         }
         var afterSlashes = rest.substring(2);
-        requireNone(UNREADABLE.matcher(afterSlashes), text);
+        requireNoMatch(INVALID_AUTHORITY.matcher(afterSlashes), text);
         int end = endOfAuthority(afterSlashes);
         var authority = afterSlashes.substring(0, end);
         int host = authority.lastIndexOf('@') + 1;
-        requireNone(BRACKET.matcher(authority.substring(0, host)), text);
+        requireNoMatch(BRACKET.matcher(authority.substring(0, host)), text);
         if (!isHostAndPort(authority.substring(host))) {
             throw noHostAndPort(text);
         }
@@ -63,11 +63,12 @@ public final class PeerUrls {
         return scheme + "://" + afterSlashes;
     }
 
-    private static void requireNone(Matcher unreadable, String text) throws BadClusterException {
-        if (unreadable.find()) {
-            var part = '"' + unreadable.group() + '"';
-            var why = part.contains("%") ? "invalid URL escape " + part : "invalid character " + part + " in host name";
-            throw new BadClusterException("parse " + text + ": " + why);
+    private static void requireNoMatch(Matcher matcher, String text) throws BadClusterException {
+        if (matcher.find()) {
+            var part = '"' + matcher.group() + '"';
+            var reason =
+                    part.contains("%") ? "invalid URL escape " + part : "invalid character " + part + " in host name";
+            throw new BadClusterException("parse " + text + ": " + reason);
         }
     }
 

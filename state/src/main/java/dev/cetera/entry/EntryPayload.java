@@ -46,7 +46,7 @@ public sealed interface EntryPayload {
 
     private static InternalRaftRequest parse(byte[] data) throws InvalidProtocolBufferException {
         try {
-            return InternalRaftRequest.parser().parseFrom(limited(data));
+            return InternalRaftRequest.parser().parseFrom(newInput(data));
         } catch (InvalidProtocolBufferException _) {
             // Most likely a name or password with invalid UTF-8, which Go accepts in a string field and Java does not.
             return GoString.read(InternalRaftRequest.newBuilder(), UnsafeByteOperations.unsafeWrap(data))
@@ -56,7 +56,7 @@ public sealed interface EntryPayload {
 
     /// Returns a stream with a raised recursion limit: a client's request may already use protobuf's default limit,
     /// and the entry wraps it in another message. Entry data is immutable, so keys and values alias it.
-    private static CodedInputStream limited(byte[] data) {
+    private static CodedInputStream newInput(byte[] data) {
         var in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
         in.enableAliasing(true);
         in.setRecursionLimit(WireValidator.MAX_DEPTH);

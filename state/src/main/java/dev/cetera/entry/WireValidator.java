@@ -39,20 +39,20 @@ final class WireValidator {
     }
 
     private static WireValidator of(Descriptor type, Map<String, WireValidator> known) {
-        var before = known.get(type.getFullName());
-        if (before != null) {
-            return before;
+        var existing = known.get(type.getFullName());
+        if (existing != null) {
+            return existing;
         }
-        var wire = new WireValidator();
+        var validator = new WireValidator();
         // Register before visiting the fields, because message types can be recursive.
-        known.put(type.getFullName(), wire);
+        known.put(type.getFullName(), validator);
         for (var field : type.getFields()) {
             var message =
                     field.getJavaType() == FieldDescriptor.JavaType.MESSAGE ? of(field.getMessageType(), known) : null;
-            wire.fields.put(
+            validator.fields.put(
                     field.getNumber(), new Field(field.getLiteType().getWireType(), field.isPackable(), message));
         }
-        return wire;
+        return validator;
     }
 
     boolean accepts(byte[] data) {
@@ -62,33 +62,33 @@ final class WireValidator {
     /// One pass over the bytes.
     private static final class Scan {
         private final byte[] data;
-        private int at;
+        private int position;
 
         /// The last varint read.
-        private long number;
+        private long lastVarint;
 
         Scan(byte[] data) {
             this.data = data;
         }
 
         boolean message(WireValidator type, int end, int depth) {
-            while (at < end) {
+            while (position < end) {
                 if (!tag(end)) {
                     return false;
                 }
-                int wireType = (int) number & 7;
-                var field = type.fields.get((int) (number >>> 3));
-                boolean good = field == null
+                int wireType = (int) lastVarint & 7;
+                var field = type.fields.get((int) (lastVarint >>> 3));
+                boolean valid = field == null
                         ? skip(wireType, end, depth)
-                        : fits(field, wireType) && value(field.message, wireType, end, depth);
-                if (!good) {
+                        : matchesWireType(field, wireType) && value(field.message, wireType, end, depth);
+                if (!valid) {
                     return false;
                 }
             }
             return true;
         }
 
-        private static boolean fits(Field field, int wireType) {
+        private static boolean matchesWireType(Field field, int wireType) {
             return wireType == field.wireType || (field.packable && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED);
         }
 
@@ -96,7 +96,7 @@ final class WireValidator {
             if (message == null) {
                 return skip(wireType, end, depth);
             }
-            return length(end) && depth < MAX_DEPTH && message(message, at + (int) number, depth + 1);
+            return length(end) && depth < MAX_DEPTH && message(message, position + (int) lastVarint, depth + 1);
         }
 
         private boolean skip(int wireType, int end, int depth) {
@@ -104,7 +104,7 @@ final class WireValidator {
                 case WireFormat.WIRETYPE_VARINT -> varint(end);
                 case WireFormat.WIRETYPE_FIXED64 -> advance(8, end);
                 case WireFormat.WIRETYPE_FIXED32 -> advance(4, end);
-                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> length(end) && advance(number, end);
+                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> length(end) && advance(lastVarint, end);
                 case WireFormat.WIRETYPE_START_GROUP -> group(end, depth);
                 default -> false;
             };
@@ -113,7 +113,7 @@ final class WireValidator {
         /// Skips the fields up to the end of the group.
         private boolean group(int end, int depth) {
             while (depth < MAX_DEPTH && tag(end)) {
-                int wireType = (int) number & 7;
+                int wireType = (int) lastVarint & 7;
                 if (wireType == WireFormat.WIRETYPE_END_GROUP) {
                     return true;
                 }
@@ -125,22 +125,22 @@ final class WireValidator {
         }
 
         private boolean tag(int end) {
-            return varint(end) && number >= 8 && number <= 0xffff_ffffL;
+            return varint(end) && lastVarint >= 8 && lastVarint <= 0xffff_ffffL;
         }
 
         /// Reads a length and returns whether it fits in the remaining bytes.
         private boolean length(int end) {
-            return varint(end) && number >= 0 && number <= end - at;
+            return varint(end) && lastVarint >= 0 && lastVarint <= end - position;
         }
 
         private boolean varint(int end) {
-            number = 0;
+            lastVarint = 0;
             for (int shift = 0; shift < 64; shift += 7) {
-                if (at == end) {
+                if (position == end) {
                     return false;
                 }
-                byte next = data[at++];
-                number |= (next & 0x7fL) << shift;
+                byte next = data[position++];
+                lastVarint |= (next & 0x7fL) << shift;
                 if (next >= 0) {
                     return true;
                 }
@@ -149,10 +149,10 @@ final class WireValidator {
         }
 
         private boolean advance(long count, int end) {
-            if (count > end - at) {
+            if (count > end - position) {
                 return false;
             }
-            at += (int) count;
+            position += (int) count;
             return true;
         }
     }

@@ -51,7 +51,7 @@ final class LeaseExpiryHeap {
             siftUp(last);
             siftDown(last);
         }
-        clearAbove(size);
+        clearSlot(size);
     }
 
     /// Replaces the contents with leases whose deadlines are set, sorted by [#EARLIEST_FIRST]. A sorted array is a
@@ -81,9 +81,9 @@ final class LeaseExpiryHeap {
         // The slots whose parents have been visited. The next lease in order is always among them.
         var frontier = new PriorityQueue<Integer>((a, b) -> EARLIEST_FIRST.compare(heap[a], heap[b]));
         addIfDue(frontier, 0, nowNanos);
-        for (long looks = (long) limit * LOOKS_PER_LEASE;
-                looks > 0 && found.size() < limit && !frontier.isEmpty();
-                looks--) {
+        for (long remainingVisits = (long) limit * LOOKS_PER_LEASE;
+                remainingVisits > 0 && found.size() < limit && !frontier.isEmpty();
+                remainingVisits--) {
             int slot = frontier.remove();
             if (heap[slot].expired(nowNanos)) {
                 found.add(heap[slot]);
@@ -138,7 +138,7 @@ final class LeaseExpiryHeap {
     }
 
     /// Clears the first unused slot, so that its lease can be garbage-collected.
-    private void clearAbove(int used) {
+    private void clearSlot(int used) {
         Arrays.fill(heap, used, used + 1, null);
     }
 }

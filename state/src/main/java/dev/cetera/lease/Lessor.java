@@ -38,7 +38,7 @@ public final class Lessor {
 
     /// No further lease is revoked while the revocations in flight cover more keys than this, because each deletion
     /// delays every put and renewal queued behind it.
-    private static final int ENDING_KEYS = 50_000;
+    private static final int MAX_REVOKING_KEYS = 50_000;
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
@@ -214,11 +214,11 @@ public final class Lessor {
             return false;
         }
         var wrapped = new Key(key);
-        var before = attachments.put(wrapped, lease);
-        if (before == null) {
+        var previous = attachments.put(wrapped, lease);
+        if (previous == null) {
             bytes.addAndGet(attachmentBytes(key.length));
-        } else if (before != lease) {
-            before.detach(wrapped);
+        } else if (previous != lease) {
+            previous.detach(wrapped);
         }
         lease.attach(wrapped);
         return true;
@@ -310,7 +310,7 @@ public final class Lessor {
         int perSecond = limits.endingPerSecond();
         for (int i = perSecond; i < sorted.size(); i++) {
             var lease = sorted.get(i);
-            var earliest = plus(sorted.get(i - perSecond).deadlineNanos, NANOS_PER_SECOND);
+            var earliest = saturatedAdd(sorted.get(i - perSecond).deadlineNanos, NANOS_PER_SECOND);
             lease.deadlineNanos = Math.max(lease.deadlineNanos, earliest);
         }
     }
@@ -380,7 +380,7 @@ public final class Lessor {
                 .sum();
         var ended = new ArrayList<Lease>();
         for (var lease : expired) {
-            if (!lease.ended && keys <= ENDING_KEYS) {
+            if (!lease.ended && keys <= MAX_REVOKING_KEYS) {
                 lease.ended = true;
                 keys += lease.size();
             }
@@ -391,8 +391,8 @@ public final class Lessor {
         return ids(ended);
     }
 
-    private static List<Long> ids(List<Lease> some) {
-        return some.stream().map(lease -> lease.id).toList();
+    private static List<Long> ids(List<Lease> selected) {
+        return selected.stream().map(lease -> lease.id).toList();
     }
 
     // Checkpoints (primary only)
@@ -477,11 +477,11 @@ public final class Lessor {
     }
 
     private static long deadline(long seconds, long nowNanos, long extendNanos) {
-        return plus(plus(nowNanos, seconds * NANOS_PER_SECOND), extendNanos);
+        return saturatedAdd(saturatedAdd(nowNanos, seconds * NANOS_PER_SECOND), extendNanos);
     }
 
     /// Adds a non-negative duration, saturating just below [Lease#FOREVER].
-    private static long plus(long nanos, long span) {
+    private static long saturatedAdd(long nanos, long span) {
         var sum = nanos + span;
         return sum < nanos || sum == Lease.FOREVER ? Lease.FOREVER - 1 : sum;
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// and leaves no gaps.
 public final class Compaction {
     /// The record prefix that is read to find its key. Few keys are longer, but many values are.
-    private static final int BEGINNING_BYTES = 4096;
+    private static final int KEY_PREFIX_BYTES = 4096;
 
     private final Backend backend;
     private final StoreLimits limits;
@@ -71,47 +71,47 @@ public final class Compaction {
             root = null;
             return false;
         }
-        if (!isAcceptedInFile()) {
+        if (!isScheduledInBackend()) {
             backend.commit();
-            if (!isAcceptedInFile()) {
+            if (!isScheduledInBackend()) {
                 return true;
             }
         }
         var removed = new ArrayList<byte[]>();
         var seen = 0;
         var bytes = 0L;
-        var most = limits.compactedBytes();
-        var reached = next;
-        try (var file = backend.snapshot()) {
-            if (file.generation() != generation) {
+        var maxBytes = limits.compactedBytes();
+        var resumeKey = next;
+        try (var snapshot = backend.snapshot()) {
+            if (snapshot.generation() != generation) {
                 return true;
             }
-            var cursor = file.cursor(Bucket.KEY);
-            for (var more = cursor.seek(next); more && seen < batch && bytes < most; more = cursor.next()) {
+            var cursor = snapshot.cursor(Bucket.KEY);
+            for (var more = cursor.seek(next); more && seen < batch && bytes < maxBytes; more = cursor.next()) {
                 var key = cursor.key();
                 if (Revision.mainOf(key) > revision) {
                     break;
                 }
                 seen++;
-                reached = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
+                resumeKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
                 var record = cursor.valueInPlace();
                 bytes += record.byteSize();
-                boolean stays = stays(root, key, record);
+                boolean retained = isRetained(root, key, record);
                 if (hasher != null) {
-                    hasher.add(key, record, stays);
+                    hasher.add(key, record, retained);
                 }
-                if (!stays) {
+                if (!retained) {
                     removed.add(key);
                 }
             }
         }
-        var done = seen < batch && bytes < most;
+        var done = seen < batch && bytes < maxBytes;
         if (!backend.purge(generation, removed, done ? new Revision(revision, 0) : null)) {
             return true;
         }
         removedRecords += removed.size();
         // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
-        next = reached;
+        next = resumeKey;
         if (done) {
             root = null;
             if (hasher != null) {
@@ -121,7 +121,7 @@ public final class Compaction {
         return !done;
     }
 
-    private boolean stays(KeyIndex.Root index, byte[] revisionKey, MemorySegment record) {
+    private boolean isRetained(KeyIndex.Root index, byte[] revisionKey, MemorySegment record) {
         var main = Revision.mainOf(revisionKey);
         if (Revision.isTombstone(revisionKey) && main != revision) {
             return false;
@@ -132,18 +132,18 @@ public final class Compaction {
     }
 
     private static byte[] keyOf(MemorySegment record) {
-        var beginning = KeyValue.of(bytes(record, Math.min(BEGINNING_BYTES, record.byteSize())));
-        return (beginning.beginsWithKey() ? beginning : KeyValue.of(bytes(record, record.byteSize()))).key();
+        var prefix = KeyValue.of(bytes(record, Math.min(KEY_PREFIX_BYTES, record.byteSize())));
+        return (prefix.beginsWithKey() ? prefix : KeyValue.of(bytes(record, record.byteSize()))).key();
     }
 
     private static byte[] bytes(MemorySegment record, long first) {
         return record.asSlice(0, first).toArray(ValueLayout.JAVA_BYTE);
     }
 
-    private boolean isAcceptedInFile() throws IOException {
-        try (var file = backend.snapshot()) {
-            var accepted = file.get(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes());
-            return accepted != null && Revision.mainOf(accepted) >= revision;
+    private boolean isScheduledInBackend() throws IOException {
+        try (var snapshot = backend.snapshot()) {
+            var scheduled = snapshot.get(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes());
+            return scheduled != null && Revision.mainOf(scheduled) >= revision;
         }
     }
 }

@@ -16,7 +16,7 @@ final class CompactionHasher {
     private final CompactionHashes results;
 
     private byte[] lastKey = {};
-    private boolean anyLives;
+    private boolean anyLiveKey;
     /// Whether a record was omitted that etcd would hash if its compaction kept no records.
     private boolean anyOmitted;
 
@@ -30,14 +30,14 @@ final class CompactionHasher {
 
     /// Adds a record unless it was already added, which happens when a batch is rescanned after the disk was full.
     ///
-    /// @param stays whether the compaction keeps the record
-    void add(byte[] revisionKey, MemorySegment record, boolean stays) {
+    /// @param retained whether the compaction keeps the record
+    void add(byte[] revisionKey, MemorySegment record, boolean retained) {
         if (Arrays.compareUnsigned(revisionKey, lastKey) <= 0) {
             return;
         }
         lastKey = revisionKey;
-        anyLives |= stays && !Revision.isTombstone(revisionKey);
-        if (stays || Revision.mainOf(revisionKey) > previous) {
+        anyLiveKey |= retained && !Revision.isTombstone(revisionKey);
+        if (retained || Revision.mainOf(revisionKey) > previous) {
             crc.update(revisionKey);
             crc.update(record.asByteBuffer());
         } else if (Revision.mainOf(revisionKey) != previous || !Revision.isTombstone(revisionKey)) {
@@ -48,7 +48,7 @@ final class CompactionHasher {
     /// Publishes the hash. An [ambiguous][KvHash#ambiguous] hash is published only if no record was omitted,
     /// because only then does every etcd release compute the same value during its compaction.
     void finish() {
-        boolean ambiguous = !anyLives && previous > 0;
+        boolean ambiguous = !anyLiveKey && previous > 0;
         if (!ambiguous || !anyOmitted) {
             results.add(new KvHash((int) crc.getValue(), revision, previous, ambiguous));
         }

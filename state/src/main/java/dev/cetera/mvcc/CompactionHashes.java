@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// lock.
 public final class CompactionHashes {
     /// As in etcd.
-    private static final int KEPT = 10;
+    private static final int MAX_HASHES = 10;
 
     private final TreeMap<Long, KvHash> byRevision = new TreeMap<>();
 
@@ -28,7 +28,7 @@ public final class CompactionHashes {
 
     synchronized void add(KvHash hash) {
         byRevision.put(hash.revision(), hash);
-        if (byRevision.size() > KEPT) {
+        if (byRevision.size() > MAX_HASHES) {
             byRevision.remove(byRevision.firstKey());
         }
     }

@@ -32,7 +32,7 @@ final class HistoryBuilder {
             closeRevision();
             main = log.main();
         }
-        var kv = log.told();
+        var kv = log.eventKeyValue();
         bytes += kv.encoded().length;
         events.add(new Event(log.isTombstone() ? Event.Type.DELETE : Event.Type.PUT, kv));
         return true;

@@ -16,38 +16,38 @@ import java.util.TreeMap;
 
 /// Rebuilds the index from the backend in one scan in revision order. Confined to one thread.
 final class IndexRestorer {
-    private final Snapshot file;
+    private final Snapshot snapshot;
     private final Path path;
     private final KeyIndex index;
     private final SortedMap<byte[], Long> leased = new TreeMap<>(Arrays::compareUnsigned);
 
     /// @param path the backend's path, for error messages
     /// @param limits the limits of the store that will use the index
-    IndexRestorer(Snapshot file, Path path, StoreLimits limits) {
-        this.file = file;
+    IndexRestorer(Snapshot snapshot, Path path, StoreLimits limits) {
+        this.snapshot = snapshot;
         this.path = path;
         this.index = new KeyIndex(limits.fanout());
     }
 
     LoadedIndex read() throws IOException {
         long last = 0;
-        long finished = file.compaction(MetaKey.FINISHED_COMPACTION);
-        long scheduled = file.compaction(MetaKey.SCHEDULED_COMPACTION);
-        var cursor = file.cursor(Bucket.KEY);
+        long finished = snapshot.compaction(MetaKey.FINISHED_COMPACTION);
+        long scheduled = snapshot.compaction(MetaKey.SCHEDULED_COMPACTION);
+        var cursor = snapshot.cursor(Bucket.KEY);
         for (var more = cursor.first(); more; more = cursor.next()) {
             var key = cursor.key();
             if (!Revision.isKey(key)) {
                 throw new CorruptionException(path, -1, "invalid revision in bucket key");
             }
             last = Revision.mainOf(key);
-            take(key, KeyValue.of(cursor.value()));
+            restoreRecord(key, KeyValue.of(cursor.value()));
         }
         // A scheduled compaction may already have removed the tombstones that were the newest revisions.
         var revision = Math.max(Math.max(1, last), Math.max(finished, scheduled));
         return new LoadedIndex(index, revision, finished, scheduled, byLease());
     }
 
-    private void take(byte[] revisionKey, KeyValue kv) throws CorruptionException {
+    private void restoreRecord(byte[] revisionKey, KeyValue kv) throws CorruptionException {
         if (!kv.isSound()) {
             throw new CorruptionException(path, -1, "invalid key-value record in bucket key");
         }

@@ -13,26 +13,26 @@ final class KeyIndex {
     private final int fanout;
 
     /// A node with fewer entries than this is merged with a sibling if both fit in one node.
-    private final int sparse;
+    private final int mergeThreshold;
 
-    private long edition;
+    private long epoch;
     private long bytes;
     private Node top = new Leaf(0, SortedKeys.NONE, new KeyVersion[0], 0);
 
     /// The right half of the node that the last step of [#compute] split. The next field is its separator key.
-    private @Nullable Node upper;
+    private @Nullable Node splitRight;
 
-    private byte[] upperFrom = {};
+    private byte[] splitSeparator = {};
 
     /// @param fanout see [StoreLimits]
     KeyIndex(int fanout) {
         this.fanout = fanout;
-        this.sparse = fanout / 3;
+        this.mergeThreshold = fanout / 3;
     }
 
     /// Returns an immutable snapshot of the index.
     Root root() {
-        edition++;
+        epoch++;
         return new Root(top);
     }
 
@@ -59,10 +59,10 @@ final class KeyIndex {
     /// null or the old history changes nothing.
     void compute(byte[] key, UnaryOperator<@Nullable KeyVersion> change) {
         top = compute(top, key, change, true);
-        if (upper != null) {
-            var children = new Node[] {top, upper};
-            top = new Branch(edition, SortedKeys.of(upperFrom), children, top.live + upper.live);
-            upper = null;
+        if (splitRight != null) {
+            var children = new Node[] {top, splitRight};
+            top = new Branch(epoch, SortedKeys.of(splitSeparator), children, top.live + splitRight.live);
+            splitRight = null;
         }
     }
 
@@ -72,7 +72,7 @@ final class KeyIndex {
         while (top instanceof Branch branch && branch.children.length <= 1) {
             top = branch.children.length == 1
                     ? branch.children[0]
-                    : new Leaf(edition, SortedKeys.NONE, new KeyVersion[0], 0);
+                    : new Leaf(epoch, SortedKeys.NONE, new KeyVersion[0], 0);
         }
     }
 
@@ -84,16 +84,16 @@ final class KeyIndex {
                 var before = branch.children[i];
                 var liveBefore = before.live;
                 var after = compute(before, key, change, last && i == branch.children.length - 1);
-                if (after == before && after.live == liveBefore && upper == null) {
+                if (after == before && after.live == liveBefore && splitRight == null) {
                     yield branch;
                 }
-                var own = own(branch);
-                own.children[i] = after;
-                own.live += after.live - liveBefore;
-                if (upper != null) {
-                    adopt(own, i + 1, upper, upperFrom, last);
+                var owned = mutable(branch);
+                owned.children[i] = after;
+                owned.live += after.live - liveBefore;
+                if (splitRight != null) {
+                    insertChild(owned, i + 1, splitRight, splitSeparator, last);
                 }
-                yield own;
+                yield owned;
             }
         };
     }
@@ -105,50 +105,50 @@ final class KeyIndex {
         if (after == null || after == before) {
             return leaf;
         }
-        var own = own(leaf);
-        own.live += alive(after) - alive(before);
+        var owned = mutable(leaf);
+        owned.live += liveCount(after) - liveCount(before);
         bytes += IndexSize.of(key, after) - IndexSize.of(key, before);
         if (i >= 0) {
-            own.versions[i] = after;
-            return own;
+            owned.versions[i] = after;
+            return owned;
         }
         var at = ~i;
-        own.keys = own.keys.with(at, key);
-        own.versions = inserted(own.versions, at, after);
-        if (own.size() > fanout) {
+        owned.keys = owned.keys.with(at, key);
+        owned.versions = inserted(owned.versions, at, after);
+        if (owned.size() > fanout) {
             // Sequential inserts would leave every leaf half empty, so a split at the right edge keeps the old leaf
             // full.
-            var half = last && at == fanout ? fanout : own.size() / 2;
-            var right = new Leaf(edition, own.keys.between(half, own.size()), from(own.versions, half), 0);
+            var half = last && at == fanout ? fanout : owned.size() / 2;
+            var right = new Leaf(epoch, owned.keys.between(half, owned.size()), suffix(owned.versions, half), 0);
             for (var version : right.versions) {
-                right.live += alive(version);
+                right.live += liveCount(version);
             }
-            own.keys = own.keys.between(0, half);
-            own.versions = Arrays.copyOf(own.versions, half);
-            own.live -= right.live;
-            upper = right;
-            upperFrom = right.keys.get(0);
-            bytes += IndexSize.ofSeparator(upperFrom);
+            owned.keys = owned.keys.between(0, half);
+            owned.versions = Arrays.copyOf(owned.versions, half);
+            owned.live -= right.live;
+            splitRight = right;
+            splitSeparator = right.keys.get(0);
+            bytes += IndexSize.ofSeparator(splitSeparator);
         }
-        return own;
+        return owned;
     }
 
-    private void adopt(Branch own, int at, Node child, byte[] from, boolean last) {
-        upper = null;
-        own.children = inserted(own.children, at, child);
-        own.from = own.from.with(at - 1, from);
-        own.live += child.live;
-        if (own.children.length > fanout) {
-            var half = last && at == fanout ? fanout : own.children.length / 2;
-            var right = new Branch(edition, own.from.between(half, own.from.size()), from(own.children, half), 0);
+    private void insertChild(Branch owned, int at, Node child, byte[] from, boolean last) {
+        splitRight = null;
+        owned.children = inserted(owned.children, at, child);
+        owned.from = owned.from.with(at - 1, from);
+        owned.live += child.live;
+        if (owned.children.length > fanout) {
+            var half = last && at == fanout ? fanout : owned.children.length / 2;
+            var right = new Branch(epoch, owned.from.between(half, owned.from.size()), suffix(owned.children, half), 0);
             for (var moved : right.children) {
                 right.live += moved.live;
             }
-            upperFrom = own.from.get(half - 1);
-            own.from = own.from.between(0, half - 1);
-            own.children = Arrays.copyOf(own.children, half);
-            own.live -= right.live;
-            upper = right;
+            splitSeparator = owned.from.get(half - 1);
+            owned.from = owned.from.between(0, half - 1);
+            owned.children = Arrays.copyOf(owned.children, half);
+            owned.live -= right.live;
+            splitRight = right;
         }
     }
 
@@ -164,60 +164,58 @@ final class KeyIndex {
         if (i < 0) {
             return leaf;
         }
-        var own = own(leaf);
-        own.live -= alive(own.versions[i]);
-        bytes -= IndexSize.of(key, own.versions[i]);
-        own.keys = own.keys.without(i);
-        own.versions = without(own.versions, i);
-        return own;
+        var owned = mutable(leaf);
+        owned.live -= liveCount(owned.versions[i]);
+        bytes -= IndexSize.of(key, owned.versions[i]);
+        owned.keys = owned.keys.without(i);
+        owned.versions = without(owned.versions, i);
+        return owned;
     }
 
     private Branch removeBelow(Branch branch, byte[] key) {
         var i = branch.childFor(key);
         var liveBefore = branch.children[i].live;
-        var own = own(branch);
+        var owned = mutable(branch);
         var child = remove(branch.children[i], key);
-        own.children[i] = child;
-        own.live += child.live - liveBefore;
+        owned.children[i] = child;
+        owned.live += child.live - liveBefore;
         if (child.size() == 0) {
-            own.children = without(own.children, i);
-            if (own.from.size() > 0) {
+            owned.children = without(owned.children, i);
+            if (owned.from.size() > 0) {
                 var separator = Math.max(0, i - 1);
-                bytes -= IndexSize.ofSeparator(own.from.get(separator));
-                own.from = own.from.without(separator);
+                bytes -= IndexSize.ofSeparator(owned.from.get(separator));
+                owned.from = owned.from.without(separator);
             }
-        } else if (child.size() < sparse && own.children.length > 1) {
-            joinWithNeighbour(own, i == 0 ? 0 : i - 1);
+        } else if (child.size() < mergeThreshold && owned.children.length > 1) {
+            mergeWithSibling(owned, i == 0 ? 0 : i - 1);
         }
-        return own;
+        return owned;
     }
 
-    private void joinWithNeighbour(Branch own, int left) {
-        var a = own.children[left];
-        var b = own.children[left + 1];
+    private void mergeWithSibling(Branch owned, int left) {
+        var a = owned.children[left];
+        var b = owned.children[left + 1];
         if (a.size() + b.size() > fanout) {
             return;
         }
-        own.children = without(own.children, left + 1);
+        owned.children = without(owned.children, left + 1);
         if (a instanceof Leaf one && b instanceof Leaf two) {
-            bytes -= IndexSize.ofSeparator(own.from.get(left));
-            own.children[left] =
-                    new Leaf(edition, one.keys.and(two.keys), joined(one.versions, two.versions), a.live + b.live);
+            bytes -= IndexSize.ofSeparator(owned.from.get(left));
+            owned.children[left] =
+                    new Leaf(epoch, one.keys.and(two.keys), concat(one.versions, two.versions), a.live + b.live);
         } else if (a instanceof Branch one && b instanceof Branch two) {
-            var from = one.from.with(one.from.size(), own.from.get(left)).and(two.from);
-            own.children[left] = new Branch(edition, from, joined(one.children, two.children), a.live + b.live);
+            var from = one.from.with(one.from.size(), owned.from.get(left)).and(two.from);
+            owned.children[left] = new Branch(epoch, from, concat(one.children, two.children), a.live + b.live);
         }
-        own.from = own.from.without(left);
+        owned.from = owned.from.without(left);
     }
 
-    private Leaf own(Leaf leaf) {
-        return leaf.edition == edition ? leaf : new Leaf(edition, leaf.keys, leaf.versions.clone(), leaf.live);
+    private Leaf mutable(Leaf leaf) {
+        return leaf.epoch == epoch ? leaf : new Leaf(epoch, leaf.keys, leaf.versions.clone(), leaf.live);
     }
 
-    private Branch own(Branch branch) {
-        return branch.edition == edition
-                ? branch
-                : new Branch(edition, branch.from, branch.children.clone(), branch.live);
+    private Branch mutable(Branch branch) {
+        return branch.epoch == epoch ? branch : new Branch(epoch, branch.from, branch.children.clone(), branch.live);
     }
 
     private static @Nullable KeyVersion find(Node top, byte[] key) {
@@ -230,7 +228,7 @@ final class KeyIndex {
         return i < 0 ? null : leaf.versions[i];
     }
 
-    private static int alive(@Nullable KeyVersion version) {
+    private static int liveCount(@Nullable KeyVersion version) {
         return version == null || version.isTombstone() ? 0 : 1;
     }
 
@@ -247,11 +245,11 @@ final class KeyIndex {
         return shrunk;
     }
 
-    private static <T> T[] from(T[] old, int first) {
+    private static <T> T[] suffix(T[] old, int first) {
         return Arrays.copyOfRange(old, first, old.length);
     }
 
-    private static <T> T[] joined(T[] one, T[] two) {
+    private static <T> T[] concat(T[] one, T[] two) {
         var both = Arrays.copyOf(one, one.length + two.length);
         System.arraycopy(two, 0, both, one.length, two.length);
         return both;
@@ -295,8 +293,8 @@ final class KeyIndex {
         /// Walks a subtree, skipping nodes with fewer live keys than the given minimum. Returns false if the
         /// walk has ended.
         private static boolean walk(
-                Node node, byte @Nullable [] first, byte @Nullable [] end, int fewest, Visitor visitor) {
-            if (node.live < fewest) {
+                Node node, byte @Nullable [] first, byte @Nullable [] end, int minLive, Visitor visitor) {
+            if (node.live < minLive) {
                 return true;
             }
             switch (node) {
@@ -311,7 +309,7 @@ final class KeyIndex {
                 case Branch branch -> {
                     var start = first == null ? 0 : branch.childFor(first);
                     for (var i = start; i < branch.children.length; i++) {
-                        if (!walk(branch.children[i], i == start ? first : null, end, fewest, visitor)) {
+                        if (!walk(branch.children[i], i == start ? first : null, end, minLive, visitor)) {
                             return false;
                         }
                     }
@@ -329,7 +327,7 @@ final class KeyIndex {
                 case Leaf leaf -> {
                     var stop = end == null ? leaf.size() : leaf.position(end);
                     for (var i = first == null ? 0 : leaf.position(first); i < stop; i++) {
-                        sum += alive(leaf.versions[i]);
+                        sum += liveCount(leaf.versions[i]);
                     }
                 }
                 case Branch branch -> {
@@ -345,12 +343,12 @@ final class KeyIndex {
     }
 
     private abstract static sealed class Node permits Leaf, Branch {
-        final long edition;
+        final long epoch;
         /// The number of keys in this subtree whose newest revision is not a tombstone.
         int live;
 
-        Node(long edition, int live) {
-            this.edition = edition;
+        Node(long epoch, int live) {
+            this.epoch = epoch;
             this.live = live;
         }
 
@@ -361,8 +359,8 @@ final class KeyIndex {
         SortedKeys keys;
         KeyVersion[] versions;
 
-        Leaf(long edition, SortedKeys keys, KeyVersion[] versions, int live) {
-            super(edition, live);
+        Leaf(long epoch, SortedKeys keys, KeyVersion[] versions, int live) {
+            super(epoch, live);
             this.keys = keys;
             this.versions = versions;
         }
@@ -386,8 +384,8 @@ final class KeyIndex {
 
         Node[] children;
 
-        Branch(long edition, SortedKeys from, Node[] children, int live) {
-            super(edition, live);
+        Branch(long epoch, SortedKeys from, Node[] children, int live) {
+            super(epoch, live);
             this.from = from;
             this.children = children;
         }

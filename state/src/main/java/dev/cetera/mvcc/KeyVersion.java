@@ -88,8 +88,8 @@ sealed class KeyVersion permits KeyVersion.Later {
     final @Nullable KeyVersion asOf(long revision) {
         KeyVersion at = this;
         while (at != null && at.main > revision) {
-            var far = at.jump();
-            at = far != at && far.main > revision ? far : at.older();
+            var skip = at.jump();
+            at = skip != at && skip.main > revision ? skip : at.older();
         }
         return at;
     }
@@ -100,8 +100,8 @@ sealed class KeyVersion permits KeyVersion.Later {
         KeyVersion next = this;
         while (next != null && next.main >= revision) {
             found = next;
-            var far = next.jump();
-            next = far != next && far.main >= revision ? far : next.older();
+            var skip = next.jump();
+            next = skip != next && skip.main >= revision ? skip : next.older();
         }
         return found;
     }
@@ -113,27 +113,27 @@ sealed class KeyVersion permits KeyVersion.Later {
         if (oldest == null) {
             return this;
         }
-        var gone = oldest.isTombstone() && oldest.main < revision;
-        if (!gone && oldest.older() == null) {
+        var dropOldest = oldest.isTombstone() && oldest.main < revision;
+        if (!dropOldest && oldest.older() == null) {
             return this;
         }
-        if (gone && oldest == this) {
+        if (dropOldest && oldest == this) {
             return null;
         }
         // The retained revisions, newest first.
-        var staying = new KeyVersion[depth() - oldest.depth() + (gone ? 0 : 1)];
+        var retained = new KeyVersion[depth() - oldest.depth() + (dropOldest ? 0 : 1)];
         KeyVersion at = this;
-        for (var i = 0; i < staying.length && at != null; i++, at = at.older()) {
-            staying[i] = at;
+        for (var i = 0; i < retained.length && at != null; i++, at = at.older()) {
+            retained[i] = at;
         }
         KeyVersion rebuilt = null;
-        for (var i = staying.length - 1; i >= 0; i--) {
-            rebuilt = staying[i].on(rebuilt);
+        for (var i = retained.length - 1; i >= 0; i--) {
+            rebuilt = retained[i].withOlder(rebuilt);
         }
         return rebuilt;
     }
 
-    private KeyVersion on(@Nullable KeyVersion newOlder) {
+    private KeyVersion withOlder(@Nullable KeyVersion newOlder) {
         return isTombstone()
                 ? tombstone(main, sub(), newOlder)
                 : put(main, sub(), createRevision(), version(), isLeased(), bytes, newOlder);

@@ -25,15 +25,15 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     static KvHash over(RevisionLog log, View view, long revision) throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
-        boolean anyLives = anyLives(view, revision);
-        var seenFrom = anyLives ? revision : view.compactRevision();
+        boolean anyLiveKey = hasLiveKey(view, revision);
+        var liveAtRevision = anyLiveKey ? revision : view.compactRevision();
         while (log.next() && log.main() <= revision) {
             if (log.isTombstone() && log.main() == view.compactRevision()) {
                 continue; // releases before 3.4.34 remove it from their backends
             }
             var stored = log.stored();
             if (log.main() <= view.compactRevision()) {
-                var newest = View.liveAt(view.root().get(stored.key()), seenFrom);
+                var newest = View.liveAt(view.root().get(stored.key()), liveAtRevision);
                 if (newest == null || newest.main != log.main() || newest.sub() != log.sub()) {
                     continue;
                 }
@@ -42,10 +42,10 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
             crc.update(stored.encoded());
         }
         return new KvHash(
-                (int) crc.getValue(), revision, view.compactRevision(), !anyLives && view.compactRevision() > 0);
+                (int) crc.getValue(), revision, view.compactRevision(), !anyLiveKey && view.compactRevision() > 0);
     }
 
-    private static boolean anyLives(View view, long revision) {
+    private static boolean hasLiveKey(View view, long revision) {
         var any = new boolean[1];
         view.walk(new byte[0], null, (_, newest) -> {
             any[0] = View.liveAt(newest, revision) != null;

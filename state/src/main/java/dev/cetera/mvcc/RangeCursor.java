@@ -46,17 +46,17 @@ public final class RangeCursor implements Closeable {
     private final long at;
     private final int lookAhead;
     private final Shape shape;
-    private final long inRange;
+    private final long rangeCount;
     private final Summary summary;
 
     // State confined to the thread that reads a chunk; the lock taken before and after each chunk publishes it
-    private final Queue<KeyVersion> ahead = new ArrayDeque<>();
+    private final Queue<KeyVersion> prefetched = new ArrayDeque<>();
 
     /// The key at which the index walk resumes, or null if it is complete.
     private byte @Nullable [] next;
 
     /// The number of key-values not yet returned.
-    private long left;
+    private long remaining;
 
     private @Nullable Snapshot file;
 
@@ -78,13 +78,13 @@ public final class RangeCursor implements Closeable {
         this.at = at;
         this.lookAhead = store.limits().lookAhead();
         this.shape = shape;
-        this.inRange = view.count(query.key(), end, at);
+        this.rangeCount = view.count(query.key(), end, at);
         synchronized (this) {
             next = query.key();
-            long most = query.mostKeyValues();
-            summary = shape.equals(Shape.AS_STORED) ? surveyIndex(most, keep) : surveyValues(most, keep);
-            left = summary.number();
-            ahead.clear();
+            long most = query.maxKeyValues();
+            summary = shape.equals(Shape.AS_STORED) ? summarizeFromIndex(most, keep) : summarizeFromValues(most, keep);
+            remaining = summary.number();
+            prefetched.clear();
             next = query.key();
             if (summary.whole() != null) {
                 close();
@@ -93,12 +93,12 @@ public final class RangeCursor implements Closeable {
     }
 
     /// Computes the summary from the index alone, which suffices for unmodified key-values.
-    private Summary surveyIndex(long most, long keep) throws IOException, GoneException {
-        long taken = 0;
+    private Summary summarizeFromIndex(long most, long keep) throws IOException, GoneException {
+        long total = 0;
         long sum = 0;
         var kept = new ArrayList<KeyVersion>();
-        for (var version = following(); version != null && taken < most; version = following()) {
-            taken++;
+        for (var version = nextVersion(); version != null && total < most; version = nextVersion()) {
+            total++;
             sum += KeyValue.listedBytes(version.bytes);
             if (sum <= keep) {
                 kept.add(version);
@@ -106,26 +106,26 @@ public final class RangeCursor implements Closeable {
         }
         if (sum > keep) {
             // A compaction is published in a view before it removes any record.
-            if (isGoneFrom(file())) {
+            if (mayBeCompactedIn(file())) {
                 close();
                 throw new GoneException();
             }
-            return new Summary(taken, sum, taken < inRange, null);
+            return new Summary(total, sum, total < rangeCount, null);
         }
         var whole = new ArrayList<KeyValue>(kept.size());
         for (var version : kept) {
             whole.add(read(version));
         }
-        return new Summary(taken, sum, taken < inRange, whole);
+        return new Summary(total, sum, total < rangeCount, whole);
     }
 
-    private Summary surveyValues(long most, long keep) throws IOException, GoneException {
-        long taken = 0;
+    private Summary summarizeFromValues(long most, long keep) throws IOException, GoneException {
+        long total = 0;
         long sum = 0;
         var kept = new ArrayList<KeyValue>();
-        var kv = shaped();
-        for (; kv != null && taken < most; kv = shaped()) {
-            taken++;
+        var kv = nextShaped();
+        for (; kv != null && total < most; kv = nextShaped()) {
+            total++;
             sum += kv.listedBytes();
             if (sum <= keep) {
                 kept.add(kv);
@@ -133,7 +133,7 @@ public final class RangeCursor implements Closeable {
                 kept = new ArrayList<>();
             }
         }
-        return new Summary(taken, sum, kv != null, sum <= keep ? kept : null);
+        return new Summary(total, sum, kv != null, sum <= keep ? kept : null);
     }
 
     /// Opens a cursor. Fails with the same errors as [View#range].
@@ -160,7 +160,7 @@ public final class RangeCursor implements Closeable {
 
     /// Returns the number of keys in the range, before filters and limit.
     public long count() {
-        return inRange;
+        return rangeCount;
     }
 
     /// Returns whether the limit truncated the result.
@@ -194,34 +194,34 @@ public final class RangeCursor implements Closeable {
             reading = true;
         }
         try {
-            return piece(most);
+            return readChunk(most);
         } finally {
             synchronized (this) {
                 reading = false;
-                if (closed || left == 0) {
+                if (closed || remaining == 0) {
                     close();
                 }
             }
         }
     }
 
-    private List<KeyValue> piece(long most) throws IOException {
-        var piece = new ArrayList<KeyValue>();
-        for (long taken = 0; taken < most && left > 0; left--) {
-            var kv = again();
+    private List<KeyValue> readChunk(long most) throws IOException {
+        var chunk = new ArrayList<KeyValue>();
+        for (long total = 0; total < most && remaining > 0; remaining--) {
+            var kv = nextExpected();
             if (kv == null) {
                 return List.of();
             }
-            taken += kv.listedBytes();
-            piece.add(kv);
+            total += kv.listedBytes();
+            chunk.add(kv);
         }
-        return piece;
+        return chunk;
     }
 
     /// Returns the next key-value of the result, which must exist. Returns null once the cursor is closed.
-    private @Nullable KeyValue again() throws IOException {
+    private @Nullable KeyValue nextExpected() throws IOException {
         try {
-            var kv = shaped();
+            var kv = nextShaped();
             if (kv != null || closed) {
                 return kv;
             }
@@ -232,8 +232,8 @@ public final class RangeCursor implements Closeable {
     }
 
     /// Returns the next key-value that passes the shape; null at the end and once the cursor is closed.
-    private @Nullable KeyValue shaped() throws IOException, GoneException {
-        for (var version = following(); version != null; version = following()) {
+    private @Nullable KeyValue nextShaped() throws IOException, GoneException {
+        for (var version = nextVersion(); version != null; version = nextVersion()) {
             var kv = shape.of(read(version));
             if (kv != null) {
                 return kv;
@@ -242,11 +242,11 @@ public final class RangeCursor implements Closeable {
         return null;
     }
 
-    private @Nullable KeyVersion following() {
-        while (!closed && ahead.isEmpty() && next != null) {
+    private @Nullable KeyVersion nextVersion() {
+        while (!closed && prefetched.isEmpty() && next != null) {
             lookAhead(next);
         }
-        return closed ? null : ahead.poll();
+        return closed ? null : prefetched.poll();
     }
 
     private void lookAhead(byte[] from) {
@@ -256,7 +256,7 @@ public final class RangeCursor implements Closeable {
             last[0] = key;
             var version = View.liveAt(newest, at);
             if (version != null) {
-                ahead.add(version);
+                prefetched.add(version);
             }
             return ++seen[0] < lookAhead;
         });
@@ -273,7 +273,7 @@ public final class RangeCursor implements Closeable {
         if (stored != null) {
             return KeyValue.of(stored);
         }
-        var compacted = isGoneFrom(from);
+        var compacted = mayBeCompactedIn(from);
         close();
         if (compacted) {
             throw new GoneException();
@@ -298,7 +298,7 @@ public final class RangeCursor implements Closeable {
     }
 
     /// Returns whether an already open backend snapshot may lack records of the cursor's revision.
-    private boolean isGoneFrom(Snapshot open) {
+    private boolean mayBeCompactedIn(Snapshot open) {
         return !view.isOf(open) || at < store.view().compactRevision();
     }
 

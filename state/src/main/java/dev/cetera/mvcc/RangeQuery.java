@@ -59,7 +59,7 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Proj
         return end.length == 1 && end[0] == 0 ? null : end;
     }
 
-    long mostKeyValues() {
+    long maxKeyValues() {
         return want == Projection.COUNT ? 0 : limit <= 0 ? Long.MAX_VALUE : limit;
     }
 }

@@ -17,27 +17,27 @@ import org.jspecify.annotations.Nullable;
 /// opening the log.
 final class RevisionLog implements Closeable {
     private final View view;
-    private final Snapshot file;
+    private final Snapshot snapshot;
     private final byte[] from;
     private @Nullable Cursor cursor;
     private boolean started;
     private int nextInTail;
     private byte[] key = {};
     /// The current change if it comes from the tail; null if it comes from the backend.
-    private @Nullable KeyValue told;
+    private @Nullable KeyValue tailEvent;
 
     RevisionLog(View view, Store store, long fromRevision) throws IOException {
         this.view = view;
         var first = Math.max(0, fromRevision);
         from = Revision.putKey(first, 0);
         nextInTail = view.tail().position(first);
-        file = store.snapshot();
-        cursor = first < view.tail().firstMain() ? file.cursor(Bucket.KEY) : null;
+        snapshot = store.snapshot();
+        cursor = first < view.tail().firstMain() ? snapshot.cursor(Bucket.KEY) : null;
     }
 
     /// Returns false if the backend was replaced after the view was taken, in which case this log is invalid.
     boolean isOf(View which) {
-        return which.isOf(file);
+        return which.isOf(snapshot);
     }
 
     /// Advances to the next change. Returns false if there is none up to the view's revision.
@@ -47,7 +47,7 @@ final class RevisionLog implements Closeable {
             started = true;
             if (more) {
                 key = cursor.key();
-                told = null;
+                tailEvent = null;
                 if (main() < view.tail().firstMain()) {
                     return main() <= view.revision();
                 }
@@ -59,7 +59,7 @@ final class RevisionLog implements Closeable {
             return false;
         }
         key = tail.revisionKey(nextInTail);
-        told = tail.kv(nextInTail);
+        tailEvent = tail.kv(nextInTail);
         nextInTail++;
         return main() <= view.revision();
     }
@@ -91,7 +91,7 @@ final class RevisionLog implements Closeable {
     }
 
     /// Returns the current change as sent in a watch event.
-    KeyValue told() throws IOException {
+    KeyValue eventKeyValue() throws IOException {
         if (cursor == null) {
             return inTail();
         }
@@ -100,14 +100,14 @@ final class RevisionLog implements Closeable {
     }
 
     private KeyValue inTail() {
-        if (told == null) {
+        if (tailEvent == null) {
             throw new IllegalStateException("not at a change");
         }
-        return told;
+        return tailEvent;
     }
 
     @Override
     public void close() {
-        file.close();
+        snapshot.close();
     }
 }

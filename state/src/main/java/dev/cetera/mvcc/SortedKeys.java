@@ -22,21 +22,21 @@ final class SortedKeys {
 
     private final byte[][] keys;
     /// The length of the prefix that all keys share.
-    private final int common;
+    private final int prefixLength;
     /// The eight bytes after the common prefix of each key, padded with zeros. They ascend as unsigned numbers.
     private final long[] heads;
 
     private SortedKeys(byte[][] keys) {
-        this(keys, commonLength(keys));
+        this(keys, commonPrefixLength(keys));
     }
 
-    private SortedKeys(byte[][] keys, int common) {
-        this(keys, common, heads(keys, common));
+    private SortedKeys(byte[][] keys, int prefixLength) {
+        this(keys, prefixLength, heads(keys, prefixLength));
     }
 
-    private SortedKeys(byte[][] keys, int common, long[] heads) {
+    private SortedKeys(byte[][] keys, int prefixLength, long[] heads) {
         this.keys = keys;
-        this.common = common;
+        this.prefixLength = prefixLength;
         this.heads = heads;
     }
 
@@ -54,7 +54,7 @@ final class SortedKeys {
 
     /// Like [Arrays#binarySearch]: returns the position, or the complement of the insertion point.
     int search(byte[] key) {
-        var head = head(key, common);
+        var head = head(key, prefixLength);
         var low = 0;
         var high = keys.length - 1;
         while (low <= high) {
@@ -73,13 +73,13 @@ final class SortedKeys {
             }
         }
         // The heads give the insertion point only if the key has the common prefix.
-        var before = common == 0 ? 0 : orderOfBeginning(key);
+        var before = prefixLength == 0 ? 0 : compareToPrefix(key);
         return before == 0 ? ~low : before < 0 ? ~0 : ~keys.length;
     }
 
     /// Compares a key with the common prefix: negative if it sorts before all keys with that prefix, positive if after.
-    private int orderOfBeginning(byte[] key) {
-        return Arrays.compareUnsigned(key, 0, Math.min(common, key.length), keys[0], 0, common);
+    private int compareToPrefix(byte[] key) {
+        return Arrays.compareUnsigned(key, 0, Math.min(prefixLength, key.length), keys[0], 0, prefixLength);
     }
 
     /// Returns a copy with one key inserted.
@@ -87,14 +87,14 @@ final class SortedKeys {
     /// @param at the insertion point, from [#search]
     SortedKeys with(int at, byte[] key) {
         var more = inserted(keys, at, key);
-        var same = at > 0 && at < keys.length ? common : commonLength(more);
-        if (same != common) {
-            return new SortedKeys(more, same);
+        var newPrefixLength = at > 0 && at < keys.length ? prefixLength : commonPrefixLength(more);
+        if (newPrefixLength != prefixLength) {
+            return new SortedKeys(more, newPrefixLength);
         }
         var moreHeads = Arrays.copyOf(heads, more.length);
         System.arraycopy(heads, at, moreHeads, at + 1, heads.length - at);
-        moreHeads[at] = head(key, common);
-        return new SortedKeys(more, common, moreHeads);
+        moreHeads[at] = head(key, prefixLength);
+        return new SortedKeys(more, prefixLength, moreHeads);
     }
 
     SortedKeys without(int at) {
@@ -123,19 +123,19 @@ final class SortedKeys {
     }
 
     /// Returns the length of the common prefix. The keys are sorted, so the first and the last determine it.
-    private static int commonLength(byte[][] keys) {
+    private static int commonPrefixLength(byte[][] keys) {
         if (keys.length == 0) {
             return 0;
         }
         var first = keys[0];
-        var differ = Arrays.mismatch(first, keys[keys.length - 1]);
-        return differ < 0 ? first.length : differ;
+        var mismatchAt = Arrays.mismatch(first, keys[keys.length - 1]);
+        return mismatchAt < 0 ? first.length : mismatchAt;
     }
 
-    private static long[] heads(byte[][] keys, int common) {
+    private static long[] heads(byte[][] keys, int prefixLength) {
         var heads = new long[keys.length];
         for (var i = 0; i < heads.length; i++) {
-            heads[i] = head(keys[i], common);
+            heads[i] = head(keys[i], prefixLength);
         }
         return heads;
     }

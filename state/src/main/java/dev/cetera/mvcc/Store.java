@@ -59,8 +59,8 @@ public final class Store {
     /// Restores the store from the backend. An empty backend gives revision 1 with nothing compacted.
     public static Restored restore(Backend backend, StoreLimits limits) throws IOException {
         LoadedIndex loadedIndex;
-        try (var file = backend.snapshot()) {
-            loadedIndex = LoadedIndex.of(file, backend.path(), limits);
+        try (var snapshot = backend.snapshot()) {
+            loadedIndex = LoadedIndex.of(snapshot, backend.path(), limits);
         }
         var store = new Store(
                 backend, limits, loadedIndex.index(), loadedIndex.revision(), loadedIndex.finishedCompaction());
@@ -156,13 +156,13 @@ public final class Store {
     /// Records one change in the backend, the tail and the index.
     ///
     /// @param stored the backend record
-    /// @param told the key-value for watch events, which differs from `stored` only for a tombstone
-    void add(byte[] key, KeyVersion version, KeyValue stored, KeyValue told) {
+    /// @param event the key-value for watch events, which differs from `stored` only for a tombstone
+    void add(byte[] key, KeyVersion version, KeyValue stored, KeyValue event) {
         var revisionKey = version.isTombstone()
                 ? Revision.tombstoneKey(version.main, version.sub())
                 : Revision.putKey(version.main, version.sub());
         backend.put(Bucket.KEY, revisionKey, stored.encoded());
-        tail.add(version.main, version.sub(), version.isTombstone(), told);
+        tail.add(version.main, version.sub(), version.isTombstone(), event);
         index.put(key, version);
     }
 
@@ -228,25 +228,25 @@ public final class Store {
     /// removed data that the view needed.
     public <T> Outcome<T> read(Reader<T> reader) throws IOException {
         while (true) {
-            var now = view;
-            var answer = reader.from(now);
-            boolean compacted = answer instanceof Outcome.Refused<T>(var why) && why == Refusal.COMPACTED;
-            if (!compacted || !now.isOvertaken()) {
-                return answer;
+            var current = view;
+            var result = reader.from(current);
+            boolean compacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
+            if (!compacted || !current.isOvertaken()) {
+                return result;
             }
         }
     }
 
     /// Like [View#range], on the latest view.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
-        return read(now -> now.range(query));
+        return read(current -> current.range(query));
     }
 
     /// Like [#range], but returns a cursor that reads the result in chunks. The caller must close it.
     ///
     /// @param keep the size in bytes up to which the result is read at once
     public Outcome<RangeCursor> list(RangeQuery query, RangeCursor.Shape shape, long keep) throws IOException {
-        return read(now -> RangeCursor.of(this, now, query, shape, keep));
+        return read(current -> RangeCursor.of(this, current, query, shape, keep));
     }
 
     /// Returns the changes from a revision on, limited to `maxRevisions` revisions or about `maxBytes` bytes of
@@ -255,26 +255,26 @@ public final class Store {
     /// empty result.
     public Outcome<History> history(long fromRevision, int maxRevisions, long maxBytes) throws IOException {
         while (true) {
-            var now = view;
-            var answer = history(now, fromRevision, maxRevisions, maxBytes);
-            if (now.isCurrent()) {
-                return answer;
+            var current = view;
+            var result = history(current, fromRevision, maxRevisions, maxBytes);
+            if (current.isCurrent()) {
+                return result;
             }
         }
     }
 
     /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
-    Outcome<History> history(View now, long fromRevision, int maxRevisions, long maxBytes) throws IOException {
-        if (fromRevision < now.compactRevision()) {
+    Outcome<History> history(View current, long fromRevision, int maxRevisions, long maxBytes) throws IOException {
+        if (fromRevision < current.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var historyBuilder = new HistoryBuilder(now.revision(), maxRevisions, maxBytes);
-        try (var log = new RevisionLog(now, this, fromRevision)) {
+        var historyBuilder = new HistoryBuilder(current.revision(), maxRevisions, maxBytes);
+        try (var log = new RevisionLog(current, this, fromRevision)) {
             // A compaction accepted after the view was taken may have removed records before the log was opened.
             if (fromRevision < view.compactRevision()) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            while (log.isOf(now) && log.next() && historyBuilder.add(log)) {}
+            while (log.isOf(current) && log.next() && historyBuilder.add(log)) {}
         }
         return new Outcome.Done<>(historyBuilder.history());
     }
@@ -291,18 +291,18 @@ public final class Store {
     /// @param atCompacted whether `revision` may be the compact revision itself
     public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
         while (true) {
-            var now = view;
-            var at = revision == 0 ? now.revision() : revision;
-            if (at > now.revision()) {
+            var current = view;
+            var at = revision == 0 ? current.revision() : revision;
+            if (at > current.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
             }
-            if (revision > 0 && (atCompacted ? at < now.compactRevision() : at <= now.compactRevision())) {
+            if (revision > 0 && (atCompacted ? at < current.compactRevision() : at <= current.compactRevision())) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            try (var log = new RevisionLog(now, this, 0)) {
+            try (var log = new RevisionLog(current, this, 0)) {
                 // A compaction accepted after the view was taken may already have removed records that must be hashed.
-                if (log.isOf(now) && view.compactRevision() == now.compactRevision()) {
-                    return new Outcome.Done<>(KvHash.over(log, now, at));
+                if (log.isOf(current) && view.compactRevision() == current.compactRevision()) {
+                    return new Outcome.Done<>(KvHash.over(log, current, at));
                 }
             }
         }

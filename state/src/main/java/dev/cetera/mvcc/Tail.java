@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /// Slices share their arrays with the tail and with each other: appending writes only beyond the size of every slice,
 /// and trimming copies the remainder to new arrays.
 final class Tail {
-    private static final int LEAST_CAPACITY = 64;
+    private static final int MIN_CAPACITY = 64;
 
-    private long[] mains = new long[LEAST_CAPACITY];
+    private long[] mains = new long[MIN_CAPACITY];
     /// The sub revisions, shifted left past the tombstone flag.
-    private int[] subs = new int[LEAST_CAPACITY];
+    private int[] subs = new int[MIN_CAPACITY];
 
-    private KeyValue[] kvs = new KeyValue[LEAST_CAPACITY];
+    private KeyValue[] kvs = new KeyValue[MIN_CAPACITY];
     private int size;
 
     void add(long main, long sub, boolean tombstone, KeyValue kv) {
@@ -43,7 +43,7 @@ final class Tail {
             return false;
         }
         var first = firstFrom(mains, size, committed + 1);
-        move(first, Math.max(LEAST_CAPACITY, (size - first) * 2));
+        move(first, Math.max(MIN_CAPACITY, (size - first) * 2));
         return true;
     }
 

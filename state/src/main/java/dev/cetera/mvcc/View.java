@@ -55,8 +55,8 @@ public final class View {
         return store.view().compactRevision > revision || !isCurrent();
     }
 
-    boolean isOf(Snapshot file) {
-        return generation == file.generation();
+    boolean isOf(Snapshot snapshot) {
+        return generation == snapshot.generation();
     }
 
     public long revision() {
@@ -75,7 +75,7 @@ public final class View {
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
         var kvs = new ArrayList<KeyValue>();
         return switch (range(query, kvs::add)) {
-            case Outcome.Refused<RangeSummary>(var why) -> new Outcome.Refused<>(why);
+            case Outcome.Refused<RangeSummary>(var reason) -> new Outcome.Refused<>(reason);
             case Outcome.Done<RangeSummary>(var rangeSummary) ->
                 new Outcome.Done<>(new RangeResult(kvs, rangeSummary.count(), rangeSummary.revision()));
         };
@@ -92,7 +92,7 @@ public final class View {
         }
         var first = query.key();
         var end = query.exclusiveEnd();
-        var most = query.mostKeyValues();
+        var most = query.maxKeyValues();
         var found = new ArrayList<KeyVersion>();
         long count;
         if (query.isOneKey()) {
@@ -108,7 +108,7 @@ public final class View {
             count = collect(first, end, at, most, found);
         }
         if (query.want() == RangeQuery.Projection.NUMBERS) {
-            showNumbers(found, taker);
+            emitMetadata(found, taker);
         } else if (!fetch(found, at, taker)) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
@@ -242,10 +242,10 @@ public final class View {
         return count[0];
     }
 
-    private static void showNumbers(List<KeyVersion> versions, Predicate<KeyValue> taker) {
+    private static void emitMetadata(List<KeyVersion> versions, Predicate<KeyValue> consumer) {
         for (var version : versions) {
             var numbers = KeyValue.put(NONE, version.createRevision(), version.main, version.version(), NONE, 0);
-            if (!taker.test(numbers)) {
+            if (!consumer.test(numbers)) {
                 return;
             }
         }
@@ -258,18 +258,18 @@ public final class View {
 
     /// Passes the key-values of these versions to the consumer. Returns false if a compaction or a backend
     /// replacement intervened.
-    private boolean fetch(List<KeyVersion> versions, long at, Predicate<KeyValue> taker) throws IOException {
-        Snapshot file = null;
+    private boolean fetch(List<KeyVersion> versions, long at, Predicate<KeyValue> consumer) throws IOException {
+        Snapshot snapshot = null;
         Cursor records = null;
         try {
             for (var version : versions) {
                 var kv = inTail(version);
                 if (kv == null) {
-                    file = file == null ? store.snapshot() : file;
-                    if (!isOf(file)) {
+                    snapshot = snapshot == null ? store.snapshot() : snapshot;
+                    if (!isOf(snapshot)) {
                         return false;
                     }
-                    records = records == null ? file.cursor(Bucket.KEY) : records;
+                    records = records == null ? snapshot.cursor(Bucket.KEY) : records;
                     var bytes = records.get(Revision.putKey(version.main, version.sub()));
                     if (bytes == null) {
                         if (at < store.view().compactRevision) {
@@ -279,13 +279,13 @@ public final class View {
                     }
                     kv = KeyValue.of(bytes);
                 }
-                if (!taker.test(kv)) {
+                if (!consumer.test(kv)) {
                     return true;
                 }
             }
         } finally {
-            if (file != null) {
-                file.close();
+            if (snapshot != null) {
+                snapshot.close();
             }
         }
         return true;

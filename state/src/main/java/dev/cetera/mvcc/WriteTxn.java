@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
 /// the backend, because the index has all the prior state that they need.
 public final class WriteTxn {
     private final Store store;
-    private final long before;
+    private final long startRevision;
     private final List<Event> events = new ArrayList<>(1);
 
-    WriteTxn(Store store, long before) {
+    WriteTxn(Store store, long startRevision) {
         this.store = store;
-        this.before = before;
+        this.startRevision = startRevision;
     }
 
     /// Returns the revision that this transaction sees: the starting revision, plus one once it has made a change.
     public long revision() {
-        return events.isEmpty() ? before : before + 1;
+        return events.isEmpty() ? startRevision : startRevision + 1;
     }
 
     /// Returns the current version of a key, or null if it does not exist.
@@ -46,7 +46,7 @@ public final class WriteTxn {
     /// @return whether the previous version of the key had a lease
     public boolean put(byte[] key, byte[] value, long lease) {
         var old = store.index().get(key);
-        var main = before + 1;
+        var main = startRevision + 1;
         var sub = events.size();
         var alive = old == null || old.isTombstone() ? null : old;
         var createRevision = alive == null ? main : alive.createRevision();
@@ -72,14 +72,14 @@ public final class WriteTxn {
         var deleted = new ArrayList<DeletedKey>(found.size());
         for (var each : found) {
             deleted.add(new DeletedKey(each.key, each.newest.isLeased()));
-            var main = before + 1;
-            var told = KeyValue.deleted(each.key, main);
+            var main = startRevision + 1;
+            var event = KeyValue.deleted(each.key, main);
             store.add(
                     each.key,
                     KeyVersion.tombstone(main, events.size(), each.newest),
                     KeyValue.tombstone(each.key),
-                    told);
-            events.add(new Event(Event.Type.DELETE, told));
+                    event);
+            events.add(new Event(Event.Type.DELETE, event));
         }
         return deleted;
     }

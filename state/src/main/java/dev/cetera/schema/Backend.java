@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// they open a snapshot, so they never miss it. ([Bucket#KEY] has no overlay, because its reader, `mvcc`, keeps its own
 /// tail.)
 ///
-/// Locks: `writing` guards writes to the file and is held for a whole commit; `exchange` guards swapping the file and
-/// is held only briefly.
+/// Locks: `commitLock` guards writes to the file and is held for a whole commit; `swapLock` guards swapping the file
+/// and is held only briefly.
 public final class Backend implements Closeable {
     /// Revision keys only ascend, so their pages can be filled almost completely, as in etcd.
     private static final double ASCENDING_FILL = 0.9;
@@ -40,11 +40,11 @@ public final class Backend implements Closeable {
     private final BoltOptions options;
     private final PendingChanges pending;
     private final Map<Bucket, NavigableMap<byte[], Change>> overlay = new EnumMap<>(Bucket.class);
-    private final ReentrantLock writing = new ReentrantLock();
-    private final ReentrantReadWriteLock exchange = new ReentrantReadWriteLock();
+    private final ReentrantLock commitLock = new ReentrantLock();
+    private final ReentrantReadWriteLock swapLock = new ReentrantReadWriteLock();
     private volatile Bolt bolt;
     /// The failure that made the backend unwritable, or null.
-    private volatile @Nullable IOException broken;
+    private volatile @Nullable IOException failure;
 
     /// Incremented when the file is replaced by another member's, but not by a defragmentation. Invariant:
     /// in-memory state read under one generation is never combined with a file of another generation.
@@ -86,11 +86,11 @@ public final class Backend implements Closeable {
     }
 
     static void makeBuckets(Bolt bolt) throws IOException {
-        var there = new TreeSet<byte[]>(Arrays::compareUnsigned);
+        var existing = new TreeSet<byte[]>(Arrays::compareUnsigned);
         try (var tx = bolt.read()) {
-            there.addAll(tx.buckets());
+            existing.addAll(tx.buckets());
         }
-        if (!Arrays.stream(Bucket.values()).allMatch(bucket -> there.contains(bucket.bytes()))) {
+        if (!Arrays.stream(Bucket.values()).allMatch(bucket -> existing.contains(bucket.bytes()))) {
             try (var tx = bolt.write()) {
                 for (var bucket : Bucket.values()) {
                     tx.createBucket(bucket.bytes());
@@ -178,7 +178,7 @@ public final class Backend implements Closeable {
     /// once that is durable. Concurrent calls are serialized. After an error the changes remain pending, and [Bolt]
     /// determines whether it is still writable.
     public void commit() throws IOException {
-        writing.lock();
+        commitLock.lock();
         try {
             var batch = pending.take();
             if (batch.changes().isEmpty() && batch.index() == committedIndex) {
@@ -196,7 +196,7 @@ public final class Backend implements Closeable {
             }
             committed(batch);
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 
@@ -205,23 +205,23 @@ public final class Backend implements Closeable {
     ///
     /// @return false if there was nothing to do
     public boolean shrink() throws IOException {
-        writing.lock();
+        commitLock.lock();
         try {
-            requireSound();
+            requireWritable();
             return bolt.shrink();
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 
     private WriteTx write() throws IOException {
-        requireSound();
+        requireWritable();
         return bolt.write();
     }
 
-    private void requireSound() throws IOException {
-        if (broken != null) {
-            throw new IOException("the backend is no longer writable", broken);
+    private void requireWritable() throws IOException {
+        if (failure != null) {
+            throw new IOException("the backend is no longer writable", failure);
         }
     }
 
@@ -271,7 +271,7 @@ public final class Backend implements Closeable {
         if (revisionKeys.isEmpty() && finished == null) {
             return readIn == generation;
         }
-        writing.lock();
+        commitLock.lock();
         try {
             if (readIn != generation) {
                 return false;
@@ -279,7 +279,7 @@ public final class Backend implements Closeable {
             purge(revisionKeys, finished);
             return true;
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 
@@ -299,11 +299,11 @@ public final class Backend implements Closeable {
 
     /// Returns whether a failed write may be retried; false if the file's contents are in an unknown state.
     public boolean isWritable() {
-        exchange.readLock().lock();
+        swapLock.readLock().lock();
         try {
-            return broken == null && bolt.isWritable();
+            return failure == null && bolt.isWritable();
         } finally {
-            exchange.readLock().unlock();
+            swapLock.readLock().unlock();
         }
     }
 
@@ -313,8 +313,8 @@ public final class Backend implements Closeable {
         if (change != null) {
             return change.value;
         }
-        try (var file = snapshot()) {
-            return file.get(bucket, key);
+        try (var snapshot = snapshot()) {
+            return snapshot.get(bucket, key);
         }
     }
 
@@ -323,8 +323,8 @@ public final class Backend implements Closeable {
     public void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException {
         var later = new TreeMap<byte[], Change>(uncommitted(bucket));
         var merged = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
-        try (var file = snapshot()) {
-            var cursor = file.cursor(bucket);
+        try (var snapshot = snapshot()) {
+            var cursor = snapshot.cursor(bucket);
             for (var more = cursor.first(); more; more = cursor.next()) {
                 merged.put(cursor.key(), cursor.value());
             }
@@ -349,19 +349,19 @@ public final class Backend implements Closeable {
 
     /// Returns a snapshot of the file as of its last commit. The caller should close it promptly.
     public Snapshot snapshot() {
-        exchange.readLock().lock();
+        swapLock.readLock().lock();
         try {
             return new Snapshot(bolt.read(), generation);
         } finally {
-            exchange.readLock().unlock();
+            swapLock.readLock().unlock();
         }
     }
 
     /// Commits, then returns etcd's `Hash`: the CRC-32C of all buckets, excluding the consistent index.
     public int hash() throws IOException {
         commit();
-        try (var file = snapshot()) {
-            return file.hash();
+        try (var snapshot = snapshot()) {
+            return snapshot.hash();
         }
     }
 
@@ -372,55 +372,55 @@ public final class Backend implements Closeable {
 
     /// Returns [#size] minus the free pages.
     public long sizeInUse() {
-        exchange.readLock().lock();
+        swapLock.readLock().lock();
         try {
             return bolt.sizeInUse();
         } finally {
-            exchange.readLock().unlock();
+            swapLock.readLock().unlock();
         }
     }
 
     /// Returns the number of open transactions and views of the file.
     public int transactions() {
-        exchange.readLock().lock();
+        swapLock.readLock().lock();
         try {
             return bolt.transactions();
         } finally {
-            exchange.readLock().unlock();
+            swapLock.readLock().unlock();
         }
     }
 
     /// Rewrites the file without free pages and replaces the old one with it. Blocks commits, but not readers or
     /// the applier. A crash at any point leaves either the old or the new file.
     public void defragment() throws IOException {
-        writing.lock();
+        commitLock.lock();
         try {
             commit();
-            var work = new Defragmentation(disk, path, options);
+            var defragmentation = new Defragmentation(disk, path, options);
             Bolt fresh;
-            try (var file = snapshot()) {
-                fresh = work.copy(file);
+            try (var snapshot = snapshot()) {
+                fresh = defragmentation.copy(snapshot);
             }
             try {
-                work.exchange();
+                defragmentation.exchange();
             } catch (IOException e) {
                 // A restart could find either file, so neither may receive further commits.
-                broken = e;
+                failure = e;
                 fresh.close();
                 throw e;
             }
             Bolt old;
-            exchange.writeLock().lock();
+            swapLock.writeLock().lock();
             try {
                 old = bolt;
                 bolt = fresh;
             } finally {
-                exchange.writeLock().unlock();
+                swapLock.writeLock().unlock();
             }
             // Snapshots of the old file remain valid until they are closed.
             old.close();
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 
@@ -431,46 +431,46 @@ public final class Backend implements Closeable {
     /// @param shown runs during the swap: snapshots opened before it see the old file, and those opened after it
     ///     the new one
     public void replaceBy(Replacement other, Runnable shown) throws IOException {
-        writing.lock();
+        commitLock.lock();
         try {
-            requireSound();
+            requireWritable();
             try {
                 disk.rename(other.path(), path);
                 disk.syncDirectory(path.resolveSibling(""));
             } catch (IOException e) {
                 // A restart could find either file, so neither may receive further commits.
-                broken = e;
+                failure = e;
                 throw e;
             }
             Bolt old;
-            exchange.writeLock().lock();
+            swapLock.writeLock().lock();
             try {
                 old = bolt;
                 bolt = other.take();
-                long following = generation + 1;
-                generation = following;
+                long nextGeneration = generation + 1;
+                generation = nextGeneration;
                 pending.restart(other.position().index());
                 overlay.values().forEach(NavigableMap::clear);
                 committedIndex = other.position().index();
                 committedRevision = other.position().revision();
                 shown.run();
             } finally {
-                exchange.writeLock().unlock();
+                swapLock.writeLock().unlock();
             }
             old.close();
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 
     /// Closes the file without committing.
     @Override
     public void close() throws IOException {
-        writing.lock();
+        commitLock.lock();
         try {
             bolt.close();
         } finally {
-            writing.unlock();
+            commitLock.unlock();
         }
     }
 

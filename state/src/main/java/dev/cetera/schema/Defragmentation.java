@@ -54,14 +54,14 @@ final class Defragmentation {
     Bolt copy(Snapshot from) throws IOException {
         removeLeftovers(disk, path);
         try {
-            return filled(Bolt.open(disk, temporary, options), from);
+            return copyBuckets(Bolt.open(disk, temporary, options), from);
         } catch (IOException | RuntimeException e) {
             removeLeftovers(disk, path);
             throw e;
         }
     }
 
-    private Bolt filled(Bolt fresh, Snapshot from) throws IOException {
+    private Bolt copyBuckets(Bolt fresh, Snapshot from) throws IOException {
         try {
             for (var name : from.bucketNames()) {
                 copyBucket(from.cursor(name), name, fresh);

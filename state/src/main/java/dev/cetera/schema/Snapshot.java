@@ -94,7 +94,7 @@ public final class Snapshot implements Closeable {
 
     /// Returns the value of a key, or null.
     public byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
-        return in(bucket.bytes()).get(key);
+        return requireBucket(bucket.bytes()).get(key);
     }
 
     /// Returns a cursor positioned before the first key of a bucket.
@@ -103,7 +103,7 @@ public final class Snapshot implements Closeable {
     }
 
     Cursor cursor(byte[] name) throws IOException {
-        return in(name).cursor();
+        return requireBucket(name).cursor();
     }
 
     List<byte[]> bucketNames() throws IOException {
@@ -146,7 +146,7 @@ public final class Snapshot implements Closeable {
         tx.close();
     }
 
-    private dev.cetera.bolt.Bucket in(byte[] name) throws IOException {
+    private dev.cetera.bolt.Bucket requireBucket(byte[] name) throws IOException {
         var found = tx.bucket(name);
         if (found == null) {
             throw corrupt("the backend has no bucket " + new String(name, ISO_8859_1));

@@ -30,10 +30,10 @@ final class V2JsonReader {
 
     /// The remaining budget for the total length of node paths. Each node holds its full path in memory, so a small
     /// but deeply nested input could exhaust the heap. Valid input fits, because writers emit every node's path.
-    private long pathsLeft;
+    private long pathBudget;
 
     private V2JsonReader(byte[] json) {
-        pathsLeft = 4096 + 4L * json.length;
+        pathBudget = 4096 + 4L * json.length;
         in = new JsonReader(new InputStreamReader(new ByteArrayInputStream(json), StandardCharsets.UTF_8));
         in.setStrictness(Strictness.STRICT);
         in.setNestingLimit(Integer.MAX_VALUE);
@@ -147,8 +147,8 @@ final class V2JsonReader {
             throw new V2FormatException("the v2 store has a node with the invalid name '" + name + "'");
         }
         var path = V2Path.child(parent, name);
-        pathsLeft -= path.length();
-        if (pathsLeft < 0) {
+        pathBudget -= path.length();
+        if (pathBudget < 0) {
             throw new V2FormatException("the v2 store is nested deeper than its size allows");
         }
         return path;

@@ -12,9 +12,9 @@ import java.util.List;
 final class V2JsonWriter {
     /// The text is encoded in chunks of about this many characters, so that a large store is not held in memory
     /// three times.
-    private static final int PIECE_CHARS = 64 << 10;
+    private static final int CHUNK_CHARS = 64 << 10;
 
-    private final List<ByteString> pieces = new ArrayList<>();
+    private final List<ByteString> chunks = new ArrayList<>();
     private final StringBuilder out = new StringBuilder(8192);
 
     byte[] state(V2Json.State state) {
@@ -26,13 +26,13 @@ final class V2JsonWriter {
         out.append(",\"Stats\":");
         stats(state.stats());
         out.append(",\"CurrentVersion\":2}");
-        pieces.add(ByteString.copyFromUtf8(out.toString()));
-        return ByteString.copyFrom(pieces).toByteArray();
+        chunks.add(ByteString.copyFromUtf8(out.toString()));
+        return ByteString.copyFrom(chunks).toByteArray();
     }
 
     private void encodeIfLong() {
-        if (out.length() > PIECE_CHARS) {
-            pieces.add(ByteString.copyFromUtf8(out.toString()));
+        if (out.length() > CHUNK_CHARS) {
+            chunks.add(ByteString.copyFromUtf8(out.toString()));
             out.setLength(0);
         }
     }

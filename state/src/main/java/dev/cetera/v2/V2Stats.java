@@ -36,17 +36,17 @@ final class V2Stats {
     private final AtomicLongArray counts = new AtomicLongArray(Counter.values().length);
 
     void count(V2Action action, V2Outcome outcome) {
-        boolean good = !(outcome instanceof V2Outcome.Refused);
+        boolean success = !(outcome instanceof V2Outcome.Refused);
         increment(
                 switch (action) {
-                    case GET -> good ? Counter.GETS_SUCCESS : Counter.GETS_FAIL;
-                    case SET -> good ? Counter.SETS_SUCCESS : Counter.SETS_FAIL;
-                    case DELETE -> good ? Counter.DELETE_SUCCESS : Counter.DELETE_FAIL;
-                    case UPDATE -> good ? Counter.UPDATE_SUCCESS : Counter.UPDATE_FAIL;
-                    case CREATE -> good ? Counter.CREATE_SUCCESS : Counter.CREATE_FAIL;
-                    case COMPARE_AND_SWAP -> good ? Counter.COMPARE_AND_SWAP_SUCCESS : Counter.COMPARE_AND_SWAP_FAIL;
+                    case GET -> success ? Counter.GETS_SUCCESS : Counter.GETS_FAIL;
+                    case SET -> success ? Counter.SETS_SUCCESS : Counter.SETS_FAIL;
+                    case DELETE -> success ? Counter.DELETE_SUCCESS : Counter.DELETE_FAIL;
+                    case UPDATE -> success ? Counter.UPDATE_SUCCESS : Counter.UPDATE_FAIL;
+                    case CREATE -> success ? Counter.CREATE_SUCCESS : Counter.CREATE_FAIL;
+                    case COMPARE_AND_SWAP -> success ? Counter.COMPARE_AND_SWAP_SUCCESS : Counter.COMPARE_AND_SWAP_FAIL;
                     case COMPARE_AND_DELETE ->
-                        good ? Counter.COMPARE_AND_DELETE_SUCCESS : Counter.COMPARE_AND_DELETE_FAIL;
+                        success ? Counter.COMPARE_AND_DELETE_SUCCESS : Counter.COMPARE_AND_DELETE_FAIL;
                     case EXPIRE -> Counter.EXPIRE_COUNT;
                 });
     }

@@ -117,7 +117,7 @@ public final class V2Store implements V2Reader {
         var now = instant(nowUnixNanos);
         return switch (request.getMethod()) {
             case "PUT" -> put(request, now);
-            case "POST" -> create(inOrder(key(request)), kind(request), value(request), life(request), now);
+            case "POST" -> create(nextInOrderPath(key(request)), kind(request), value(request), ttlOf(request), now);
             case "DELETE" -> delete(request, now);
             case "QGET" -> read(key(request), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
             case "SYNC" -> {
@@ -133,14 +133,14 @@ public final class V2Store implements V2Reader {
         boolean compares =
                 request.getPrevIndex() != 0 || !request.getPrevValueBytes().isEmpty();
         if (request.hasPrevExist() && !request.getPrevExist()) {
-            return create(path, kind(request), value(request), life(request), now);
+            return create(path, kind(request), value(request), ttlOf(request), now);
         }
         if (compares) {
             return compareAndSwap(path, request, now);
         }
         return request.hasPrevExist()
-                ? update(path, value(request), life(request), now)
-                : set(path, kind(request), value(request), life(request), now);
+                ? update(path, value(request), ttlOf(request), now)
+                : set(path, kind(request), value(request), ttlOf(request), now);
     }
 
     private V2Outcome delete(Request request, Instant now) {
@@ -176,7 +176,7 @@ public final class V2Store implements V2Reader {
         return request.getDir() ? Kind.DIRECTORY : Kind.FILE;
     }
 
-    private static Ttl life(Request request) {
+    private static Ttl ttlOf(Request request) {
         return new Ttl(request.getExpiration() == 0 ? null : instant(request.getExpiration()), request.getRefresh());
     }
 
@@ -185,7 +185,7 @@ public final class V2Store implements V2Reader {
     }
 
     /// Returns the path of a new in-order key in a directory, which sorts after all earlier ones.
-    private V2Path inOrder(String directory) {
+    private V2Path nextInOrderPath(String directory) {
         return V2Path.of(directory + "/"
                 + "%20s".formatted(Long.toUnsignedString(index() + 1)).replace(' ', '0'));
     }
@@ -231,7 +231,7 @@ public final class V2Store implements V2Reader {
     @Override
     public V2Outcome read(String path, Depth depth, long nowUnixNanos) {
         var current = view;
-        return counted(
+        return recordStats(
                 V2Action.GET,
                 switch (current.find(V2Path.of(path))) {
                     case Found.Nothing(var why) -> new V2Outcome.Refused(why);
@@ -287,7 +287,7 @@ public final class V2Store implements V2Reader {
         if (request.getMethod().equals("DELETE") || request.getRefresh()) {
             return 0;
         }
-        var path = request.getMethod().equals("POST") ? inOrder(key(request)) : V2Path.of(key(request));
+        var path = request.getMethod().equals("POST") ? nextInOrderPath(key(request)) : V2Path.of(key(request));
         long valueLength = GoJson.escapedLength(value(request));
         long growth = 0;
         long pathLength = 0;
@@ -325,7 +325,7 @@ public final class V2Store implements V2Reader {
     // Writes
 
     private V2Outcome create(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
-        return counted(V2Action.CREATE, tryCreate(path, kind, value, ttl, now));
+        return recordStats(V2Action.CREATE, tryCreate(path, kind, value, ttl, now));
     }
 
     private V2Outcome tryCreate(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
@@ -342,7 +342,7 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome set(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
-        return counted(V2Action.SET, trySet(path, kind, value, ttl, now));
+        return recordStats(V2Action.SET, trySet(path, kind, value, ttl, now));
     }
 
     private V2Outcome trySet(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
@@ -390,7 +390,7 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome update(V2Path path, String value, Ttl ttl, Instant now) {
-        return counted(V2Action.UPDATE, tryUpdate(path, value, ttl, now));
+        return recordStats(V2Action.UPDATE, tryUpdate(path, value, ttl, now));
     }
 
     private V2Outcome tryUpdate(V2Path path, String value, Ttl ttl, Instant now) {
@@ -407,7 +407,7 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome compareAndSwap(V2Path path, Request request, Instant now) {
-        return counted(V2Action.COMPARE_AND_SWAP, tryCompareAndSwap(path, request, now));
+        return recordStats(V2Action.COMPARE_AND_SWAP, tryCompareAndSwap(path, request, now));
     }
 
     private V2Outcome tryCompareAndSwap(V2Path path, Request request, Instant now) {
@@ -416,7 +416,8 @@ public final class V2Store implements V2Reader {
         }
         return switch (findMatching(path, request)) {
             case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-            case Found.Node(var node) -> overwrite(V2Action.COMPARE_AND_SWAP, node, value(request), life(request), now);
+            case Found.Node(var node) ->
+                overwrite(V2Action.COMPARE_AND_SWAP, node, value(request), ttlOf(request), now);
         };
     }
 
@@ -431,7 +432,7 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome delete(V2Path path, Removal removal, Instant now) {
-        return counted(V2Action.DELETE, tryDelete(path, removal, now));
+        return recordStats(V2Action.DELETE, tryDelete(path, removal, now));
     }
 
     private V2Outcome tryDelete(V2Path path, Removal removal, Instant now) {
@@ -453,7 +454,7 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome compareAndDelete(V2Path path, Request request, Instant now) {
-        return counted(
+        return recordStats(
                 V2Action.COMPARE_AND_DELETE,
                 switch (findMatching(path, request)) {
                     case Found.Nothing(var why) -> new V2Outcome.Refused(why);
@@ -469,7 +470,7 @@ public final class V2Store implements V2Reader {
             if (!(find(path) instanceof Found.Node(var node))) {
                 throw new IllegalStateException("the v2 key " + path + " is due to expire but does not exist");
             }
-            counted(V2Action.EXPIRE, remove(V2Action.EXPIRE, node, cutoff));
+            recordStats(V2Action.EXPIRE, remove(V2Action.EXPIRE, node, cutoff));
         }
     }
 
@@ -481,10 +482,10 @@ public final class V2Store implements V2Reader {
         });
         var before = view;
         long index = before.index + 1;
-        var gone = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
+        var deleted = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
         return publish(
                 before.root.update(V2Path.of(node.path).parent(), index, parent -> parent.without(node.path)),
-                new V2Event(action, gone, node.view(now), false, index),
+                new V2Event(action, deleted, node.view(now), false, index),
                 node.hasChildren() ? path -> before.find(V2Path.of(path)) instanceof Found.Node : null);
     }
 
@@ -502,14 +503,14 @@ public final class V2Store implements V2Reader {
         }
         var value = RawText.of(request.getPrevValueBytes());
         var modified = request.getPrevIndex();
-        boolean valueFits = value.isEmpty() || value.equals(node.value);
-        boolean indexFits = modified == 0 || modified == node.modifiedIndex;
-        if (valueFits && indexFits) {
+        boolean valueMatches = value.isEmpty() || value.equals(node.value);
+        boolean indexMatches = modified == 0 || modified == node.modifiedIndex;
+        if (valueMatches && indexMatches) {
             return found;
         }
         var values = mismatch(value, node.value);
         var indices = mismatch(Long.toUnsignedString(modified), Long.toUnsignedString(node.modifiedIndex));
-        var detail = valueFits ? indices : indexFits ? values : values + " " + indices;
+        var detail = valueMatches ? indices : indexMatches ? values : values + " " + indices;
         return new Found.Nothing(error(V2Error.Code.COMPARE_FAILED, detail));
     }
 
@@ -527,7 +528,7 @@ public final class V2Store implements V2Reader {
         return new V2Outcome.Done(event);
     }
 
-    private V2Outcome counted(V2Action action, V2Outcome outcome) {
+    private V2Outcome recordStats(V2Action action, V2Outcome outcome) {
         stats.count(action, outcome);
         return outcome;
     }

@@ -12,13 +12,13 @@ final class Batch {
     Batch(Changes changes) {
         this.revision = changes.revision();
         var events = changes.events();
-        var made = new Change[events.size()];
+        var converted = new Change[events.size()];
         long sum = 64;
-        for (int i = 0; i < made.length; i++) {
-            made[i] = new Change(events.get(i));
-            sum += made[i].weight();
+        for (int i = 0; i < converted.length; i++) {
+            converted[i] = new Change(events.get(i));
+            sum += converted[i].weight();
         }
-        this.changes = List.of(made);
+        this.changes = List.of(converted);
         this.weight = sum;
     }
 

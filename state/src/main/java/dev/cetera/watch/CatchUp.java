@@ -18,16 +18,16 @@ import java.util.Map;
 public final class CatchUp {
     /// The watchers of one stream that need the same events.
     static final class Group {
-        final WatcherGroup interest;
+        final WatcherGroup watcherGroup;
         final long next;
         final List<Watcher> watchers = new ArrayList<>(1);
         private final EventCollector eventCollector = new EventCollector();
         private Events events = Events.NONE;
         private EventCollector.Status status = EventCollector.Status.KEPT;
-        private long tooLongAt = WatchStream.NOWHERE;
+        private long tooLargeAt = WatchStream.NO_REVISION;
 
-        Group(WatcherGroup interest, long next) {
-            this.interest = interest;
+        Group(WatcherGroup watcherGroup, long next) {
+            this.watcherGroup = watcherGroup;
             this.next = next;
         }
 
@@ -35,23 +35,23 @@ public final class CatchUp {
             return events;
         }
 
-        EventCollector.Status fate() {
+        EventCollector.Status status() {
             return status;
         }
 
-        /// See [EventCollector#tooLongAt].
-        long tooLongAt() {
-            return tooLongAt;
+        /// See [EventCollector#tooLargeAt].
+        long tooLargeAt() {
+            return tooLargeAt;
         }
     }
 
-    private record GroupKey(WatcherGroup interest, long next) {}
+    private record GroupKey(WatcherGroup watcherGroup, long next) {}
 
     private final WatchStream stream;
     private final EventRing ring;
     private final HistorySource historySource;
     private final WatchLimits limits;
-    private final long room;
+    private final long budgetBytes;
     private final EventBudget eventBudget;
     private final List<Group> groups;
     private final long from;
@@ -65,25 +65,32 @@ public final class CatchUp {
     private long compacted;
     private long bytes;
 
-    /// @param room the page's [EventBudget], in bytes
-    CatchUp(WatchStream stream, EventRing ring, HistorySource historySource, WatchLimits limits, long to, long room) {
+    /// @param budgetBytes the page's [EventBudget], in bytes
+    CatchUp(
+            WatchStream stream,
+            EventRing ring,
+            HistorySource historySource,
+            WatchLimits limits,
+            long to,
+            long budgetBytes) {
         this.stream = stream;
         this.ring = ring;
         this.historySource = historySource;
         this.limits = limits;
-        this.room = room;
-        this.eventBudget = new EventBudget(room);
+        this.budgetBytes = budgetBytes;
+        this.eventBudget = new EventBudget(budgetBytes);
         // Keeps the watchers' order, so that a simulation seed always produces the same order of responses.
-        Map<GroupKey, Group> byNeed = new LinkedHashMap<>();
+        Map<GroupKey, Group> byKey = new LinkedHashMap<>();
         long earliest = Long.MAX_VALUE;
-        for (var watcher : stream.behind) {
+        for (var watcher : stream.unsynced) {
             earliest = Math.min(earliest, watcher.next);
-            byNeed.computeIfAbsent(
-                            new GroupKey(watcher.interest, watcher.next), need -> new Group(need.interest, need.next))
+            byKey.computeIfAbsent(
+                            new GroupKey(watcher.watcherGroup, watcher.next),
+                            need -> new Group(need.watcherGroup, need.next))
                     .watchers
                     .add(watcher);
         }
-        this.groups = List.copyOf(byNeed.values());
+        this.groups = List.copyOf(byKey.values());
         this.from = earliest;
         this.to = to;
         this.last = Math.min(Math.min(to, earliest + limits.pageRevisions() - 1), stream.endOfPage(earliest));
@@ -92,52 +99,52 @@ public final class CatchUp {
 
     /// Reads the page. May block on disk I/O.
     public void read() throws IOException {
-        var wanting = new KeyMatcher<Group>();
+        var matcher = new KeyMatcher<Group>();
         for (var group : groups) {
             if (group.next <= last) {
-                wanting.add(group.interest.range(), group);
+                matcher.add(group.watcherGroup.range(), group);
             }
         }
         if (ring.get(from) == null) {
-            end = quietUntil();
+            end = lastSkippableRevision();
         }
-        long quiet = end;
-        readRing(wanting);
-        if (end == quiet && end < last) {
-            readPast(wanting);
+        long skippedTo = end;
+        readRing(matcher);
+        if (end == skippedTo && end < last) {
+            readHistory(matcher);
         }
         for (var group : groups) {
-            group.status = group.eventCollector.fate();
-            group.tooLongAt = group.eventCollector.tooLongAt();
+            group.status = group.eventCollector.status();
+            group.tooLargeAt = group.eventCollector.tooLargeAt();
             group.events = group.eventCollector.take();
         }
     }
 
     /// Returns the last revision before the first one that may affect any group. Not worth calling for revisions in
     /// the ring, which are just as fast to read.
-    private long quietUntil() {
+    private long lastSkippableRevision() {
         int keys = limits.pageKeys() / groups.size();
         long change = to + 1;
         for (var group : groups) {
             if (change > from) {
-                change = Math.min(change, historySource.firstChange(group.interest.range(), group.next, keys));
+                change = Math.min(change, historySource.firstChange(group.watcherGroup.range(), group.next, keys));
             }
         }
         return change - 1;
     }
 
-    private void readRing(KeyMatcher<Group> wanting) throws IOException {
+    private void readRing(KeyMatcher<Group> matcher) throws IOException {
         while (end < last && bytes < limits.pageBytes()) {
             var batch = ring.get(end + 1);
             if (batch == null) {
                 return;
             }
-            take(batch, wanting);
+            collectEvents(batch, matcher);
             end = batch.revision();
         }
     }
 
-    private void readPast(KeyMatcher<Group> wanting) throws IOException {
+    private void readHistory(KeyMatcher<Group> matcher) throws IOException {
         switch (historySource.history(end + 1, (int) (last - end), limits.pageBytes())) {
             case Outcome.Refused<History> _ -> compacted = historySource.compacted();
             case Outcome.Done<History>(var history) -> {
@@ -147,19 +154,19 @@ public final class CatchUp {
                         end = changes.revision() - 1;
                         break;
                     }
-                    take(new Batch(changes), wanting);
+                    collectEvents(new Batch(changes), matcher);
                 }
             }
         }
     }
 
-    private void take(Batch batch, KeyMatcher<Group> wanting) throws IOException {
+    private void collectEvents(Batch batch, KeyMatcher<Group> matcher) throws IOException {
         bytes += batch.weight();
         for (var change : batch.changes()) {
-            var takers = new ArrayList<Group>(0);
-            wanting.match(change.key(), takers::add);
-            for (var group : takers) {
-                var eventFilter = group.interest.view();
+            var matched = new ArrayList<Group>(0);
+            matcher.match(change.key(), matched::add);
+            for (var group : matched) {
+                var eventFilter = group.watcherGroup.view();
                 if (batch.revision() >= group.next && eventFilter.shows(change.type())) {
                     bytes += group.eventCollector.add(
                             change, eventFilter, historySource, limits.mostBytes(), eventBudget);
@@ -172,8 +179,8 @@ public final class CatchUp {
         return stream;
     }
 
-    long room() {
-        return room;
+    long budgetBytes() {
+        return budgetBytes;
     }
 
     List<Group> groups() {

@@ -50,21 +50,21 @@ final class Change {
     }
 
     private EncodedEvent plain() {
-        var made = plain;
-        if (made == null) {
-            made = EncodedEvent.of(type, kv, null);
-            plain = made;
+        var result = plain;
+        if (result == null) {
+            result = EncodedEvent.of(type, kv, null);
+            plain = result;
         }
-        return made;
+        return result;
     }
 
     private EncodedEvent withPrevious(HistorySource historySource) throws IOException {
-        var kept = withPrevious;
-        var made = kept == null ? null : kept.get();
-        if (made == null) {
-            made = EncodedEvent.of(type, kv, historySource.before(kv));
-            withPrevious = new WeakReference<>(made);
+        var cached = withPrevious;
+        var result = cached == null ? null : cached.get();
+        if (result == null) {
+            result = EncodedEvent.of(type, kv, historySource.before(kv));
+            withPrevious = new WeakReference<>(result);
         }
-        return made;
+        return result;
     }
 }

@@ -4,27 +4,27 @@ package dev.cetera.watch;
 /// and the copies of short events that each response holds. Summed over all watchers, these could exceed the heap for a
 /// single delete. Confined to one thread.
 final class EventBudget {
-    private long left;
+    private long remaining;
 
     EventBudget(long bytes) {
-        this.left = bytes;
+        this.remaining = bytes;
     }
 
     /// Reserves bytes. Returns false and reserves nothing if they are not available.
-    boolean tryTake(long bytes) {
-        if (bytes > left) {
+    boolean tryReserve(long bytes) {
+        if (bytes > remaining) {
             return false;
         }
-        left -= bytes;
+        remaining -= bytes;
         return true;
     }
 
-    void giveBack(long bytes) {
-        left += bytes;
+    void release(long bytes) {
+        remaining += bytes;
     }
 
     /// Resets the budget for the next round.
     void renew(long bytes) {
-        left = bytes;
+        remaining = bytes;
     }
 }

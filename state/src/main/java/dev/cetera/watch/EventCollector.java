@@ -22,13 +22,14 @@ final class EventCollector {
     private long lastRevision;
     private long bytes;
     /// The bytes reserved from the budget.
-    private long taken;
+    private long reservedBytes;
 
     /// Adds a change in the encoding for the filter, as long as the total stays within the size limit and the
     /// budget.
     ///
     /// @return the bytes that the event uses in addition to the change itself
-    long add(Change change, EventFilter eventFilter, HistorySource historySource, long most, EventBudget eventBudget)
+    long add(
+            Change change, EventFilter eventFilter, HistorySource historySource, long maxBytes, EventBudget eventBudget)
             throws IOException {
         if (status != Status.KEPT) {
             return 0;
@@ -39,11 +40,11 @@ final class EventCollector {
         lastRevision = change.revision();
         var event = change.encoded(eventFilter, historySource);
         bytes += event.size();
-        long own = eventFilter.previous() || event.size() < Events.SHARED_BYTES ? event.size() : 0;
-        if (bytes > most) {
+        long unsharedBytes = eventFilter.previous() || event.size() < Events.SHARED_BYTES ? event.size() : 0;
+        if (bytes > maxBytes) {
             drop(lastRevision == firstRevision ? Status.TOO_MUCH : Status.POSTPONED, eventBudget);
-        } else if (eventBudget.tryTake(own)) {
-            taken += own;
+        } else if (eventBudget.tryReserve(unsharedBytes)) {
+            reservedBytes += unsharedBytes;
             events.add(event);
         } else {
             drop(Status.POSTPONED, eventBudget);
@@ -51,11 +52,11 @@ final class EventCollector {
         return eventFilter.previous() ? event.size() : 0;
     }
 
-    private void drop(Status why, EventBudget eventBudget) {
-        status = why;
+    private void drop(Status newStatus, EventBudget eventBudget) {
+        status = newStatus;
         events.clear();
-        eventBudget.giveBack(taken);
-        taken = 0;
+        eventBudget.release(reservedBytes);
+        reservedBytes = 0;
     }
 
     /// Returns whether nothing has been added.
@@ -63,13 +64,13 @@ final class EventCollector {
         return bytes == 0;
     }
 
-    Status fate() {
+    Status status() {
         return status;
     }
 
-    /// Returns the revision at which the events became too large, or [WatchStream#NOWHERE] if they are kept.
-    long tooLongAt() {
-        return status == Status.KEPT ? WatchStream.NOWHERE : lastRevision;
+    /// Returns the revision at which the events became too large, or [WatchStream#NO_REVISION] if they are kept.
+    long tooLargeAt() {
+        return status == Status.KEPT ? WatchStream.NO_REVISION : lastRevision;
     }
 
     /// Returns the collected events and resets the collector.
@@ -78,7 +79,7 @@ final class EventCollector {
         events.clear();
         status = Status.KEPT;
         bytes = 0;
-        taken = 0;
+        reservedBytes = 0;
         return all;
     }
 }

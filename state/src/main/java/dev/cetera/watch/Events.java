@@ -63,28 +63,28 @@ public final class Events {
     }
 
     private List<byte[]> joined() throws IOException {
-        var made = joined;
-        if (made == null) {
+        var result = joined;
+        if (result == null) {
             var joiner = new Joiner();
             for (var event : list) {
                 event.writeTo(joiner);
             }
-            made = joiner.take();
-            joined = made;
+            result = joiner.take();
+            joined = result;
         }
-        return made;
+        return result;
     }
 
     /// Splits the events into fragments below `limit` bytes each, but with at least one event per fragment.
     ///
     /// @param limit must be the same on every call, because the result is cached
     List<Events> split(long limit) {
-        var made = parts;
-        if (made == null) {
-            made = divide(limit);
-            parts = made;
+        var result = parts;
+        if (result == null) {
+            result = divide(limit);
+            parts = result;
         }
-        return made;
+        return result;
     }
 
     private List<Events> divide(long limit) {

@@ -37,10 +37,10 @@ final class RangeTree<T> {
         void update() {
             var end = range.to();
             if (left != null) {
-                end = further(end, left.furthest);
+                end = laterEnd(end, left.furthest);
             }
             if (right != null) {
-                end = further(end, right.furthest);
+                end = laterEnd(end, right.furthest);
             }
             furthest = end;
         }
@@ -60,9 +60,9 @@ final class RangeTree<T> {
 
     private Node<T> add(@Nullable Node<T> node, KeyRange range, T item) {
         if (node == null) {
-            var made = new Node<T>(range, priorities.nextLong());
-            made.items.add(item);
-            return made;
+            var created = new Node<T>(range, priorities.nextLong());
+            created.items.add(item);
+            return created;
         }
         int order = compare(range, node.range);
         var top = node;
@@ -152,7 +152,7 @@ final class RangeTree<T> {
         return Arrays.compareUnsigned(end, other);
     }
 
-    private static byte @Nullable [] further(byte @Nullable [] a, byte @Nullable [] b) {
+    private static byte @Nullable [] laterEnd(byte @Nullable [] a, byte @Nullable [] b) {
         return a == null || b == null ? null : Arrays.compareUnsigned(a, b) >= 0 ? a : b;
     }
 }

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the thread that drives it ("watch"); the pages returned by [#nextCatchUp] may be read on other threads.
 /// No call blocks, except to read previous values and short gaps from the store.
 public final class WatchHub {
-    private static final String TOO_MUCH = "etcdserver: the events of one revision are too large to be sent at once";
+    private static final String REVISION_TOO_LARGE =
+            "etcdserver: the events of one revision are too large to be sent at once";
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 
     private final EventRing ring;
@@ -29,18 +30,18 @@ public final class WatchHub {
     /// All changes up to this revision have been sent to every synced watcher. Never above the ring's newest revision.
     private long dispatched;
 
-    private final Map<WatcherGroup.Key, WatcherGroup> interests = new HashMap<>();
+    private final Map<WatcherGroup.Key, WatcherGroup> watcherGroups = new HashMap<>();
     private final KeyMatcher<WatcherGroup> matcher = new KeyMatcher<>();
     /// The watchers of future revisions, by start revision. All keys are above `dispatched + 1`.
     private final TreeMap<Long, Set<Watcher>> waiting = new TreeMap<>();
     /// All open streams, ordered by when their next progress notification is due.
     private final LinkedHashSet<WatchStream> streams = new LinkedHashSet<>();
     /// The streams waiting for a catch-up page, served round-robin.
-    private final Deque<WatchStream> line = new ArrayDeque<>();
+    private final Deque<WatchStream> catchUpQueue = new ArrayDeque<>();
     /// The streams with a pending progress request.
-    private final Set<WatchStream> asking = new LinkedHashSet<>();
+    private final Set<WatchStream> awaitingProgress = new LinkedHashSet<>();
     /// The groups with events in the current round.
-    private final List<WatcherGroup> touched = new ArrayList<>();
+    private final List<WatcherGroup> groupsWithEvents = new ArrayList<>();
     private final EventBudget eventBudget = new EventBudget(0);
     /// The streams that need a catch-up page because their events were too large for the current round.
     private final Set<WatchStream> postponed = new LinkedHashSet<>();
@@ -73,14 +74,14 @@ public final class WatchHub {
         stream.requestOpen = true;
         long revision = ring.newest();
         if (spec.range().isEmpty()) {
-            stream.answers.add(Response.refused(revision, ""));
-        } else if (isTaken(stream, spec.watchId())) {
-            stream.answers.add(Response.refused(revision, DUPLICATE_ID));
+            stream.pendingResponses.add(Response.refused(revision, ""));
+        } else if (isIdInUse(stream, spec.watchId())) {
+            stream.pendingResponses.add(Response.refused(revision, DUPLICATE_ID));
         } else {
             start(stream, spec, spec.watchId() == 0 ? freeId(stream) : spec.watchId(), revision);
         }
         flush(stream);
-        feed(stream);
+        catchUp(stream);
     }
 
     /// Rejects a create request with the given reason.
@@ -89,7 +90,7 @@ public final class WatchHub {
             return;
         }
         stream.requestOpen = true;
-        stream.answers.add(Response.refused(ring.newest(), reason));
+        stream.pendingResponses.add(Response.refused(ring.newest(), reason));
         flush(stream);
     }
 
@@ -103,12 +104,12 @@ public final class WatchHub {
         var watcher = stream.watchers.remove(watchId);
         if (watcher != null) {
             detach(watcher);
-            stream.answers.add(Response.canceled(watchId, ring.newest()));
+            stream.pendingResponses.add(Response.canceled(watchId, ring.newest()));
         } else if (hadEnded) {
-            stream.answers.add(Response.canceled(watchId, ring.newest()));
+            stream.pendingResponses.add(Response.canceled(watchId, ring.newest()));
         }
         flush(stream);
-        answerProgress(stream);
+        respondToProgress(stream);
     }
 
     /// Cancels, with the given reason, the watches of a stream whose ranges are no longer permitted.
@@ -122,7 +123,7 @@ public final class WatchHub {
             }
         }
         flush(stream);
-        answerProgress(stream);
+        respondToProgress(stream);
     }
 
     private void end(Watcher watcher, String reason) {
@@ -140,9 +141,9 @@ public final class WatchHub {
         }
         stream.requestOpen = true;
         stream.progressAt = ring.newest();
-        asking.add(stream);
+        awaitingProgress.add(stream);
         flush(stream);
-        answerProgress(stream);
+        respondToProgress(stream);
     }
 
     /// Skips a request of an unknown type.
@@ -157,7 +158,7 @@ public final class WatchHub {
     public void ready(WatchStream stream) throws IOException {
         if (!stream.closed) {
             flush(stream);
-            feed(stream);
+            catchUp(stream);
         }
     }
 
@@ -169,9 +170,9 @@ public final class WatchHub {
         stream.closed = true;
         stream.watchers.values().forEach(this::detach);
         stream.watchers.clear();
-        stream.answers.clear();
+        stream.pendingResponses.clear();
         streams.remove(stream);
-        asking.remove(stream);
+        awaitingProgress.remove(stream);
         counters.streams.decrement();
     }
 
@@ -180,7 +181,7 @@ public final class WatchHub {
         return List.copyOf(streams);
     }
 
-    private static boolean isTaken(WatchStream stream, long wanted) {
+    private static boolean isIdInUse(WatchStream stream, long wanted) {
         return wanted != 0 && stream.watchers.containsKey(wanted);
     }
 
@@ -192,7 +193,7 @@ public final class WatchHub {
     }
 
     private void start(WatchStream stream, WatchSpec spec, long id, long revision) {
-        stream.answers.add(Response.created(id, revision));
+        stream.pendingResponses.add(Response.created(id, revision));
         long from = spec.startRevision() == 0 ? revision + 1 : spec.startRevision();
         long compacted = historySource.compacted();
         if (compacted > 0 && from < compacted) {
@@ -200,13 +201,13 @@ public final class WatchHub {
             return;
         }
         var key = new WatcherGroup.Key(spec.range(), spec.view());
-        var interest = interests.computeIfAbsent(key, _ -> {
-            var made = new WatcherGroup(key);
-            matcher.add(key.range(), made);
-            return made;
+        var watcherGroup = watcherGroups.computeIfAbsent(key, _ -> {
+            var created = new WatcherGroup(key);
+            matcher.add(key.range(), created);
+            return created;
         });
-        interest.users++;
-        var watcher = new Watcher(stream, id, interest, spec);
+        watcherGroup.watcherCount++;
+        var watcher = new Watcher(stream, id, watcherGroup, spec);
         stream.watchers.put(id, watcher);
         counters.watchers.increment();
         account(stream, spec.heapBytes());
@@ -225,11 +226,11 @@ public final class WatchHub {
         watcher.next = next;
         if (next <= dispatched) {
             watcher.place = Watcher.Source.BEHIND;
-            watcher.stream.behind.add(watcher);
+            watcher.stream.unsynced.add(watcher);
             counters.slowWatchers.increment();
         } else if (next == dispatched + 1) {
             watcher.place = Watcher.Source.IN_STEP;
-            watcher.interest.join(watcher);
+            watcher.watcherGroup.join(watcher);
         } else {
             watcher.place = Watcher.Source.WAITING;
             watcher.stream.waiting++;
@@ -239,16 +240,16 @@ public final class WatchHub {
 
     private void displace(Watcher watcher) {
         switch (watcher.place) {
-            case IN_STEP -> watcher.interest.leave(watcher);
+            case IN_STEP -> watcher.watcherGroup.leave(watcher);
             case WAITING -> {
-                waiting.computeIfPresent(watcher.next, (_, those) -> {
-                    those.remove(watcher);
-                    return those.isEmpty() ? null : those;
+                waiting.computeIfPresent(watcher.next, (_, sameRevision) -> {
+                    sameRevision.remove(watcher);
+                    return sameRevision.isEmpty() ? null : sameRevision;
                 });
                 watcher.stream.waiting--;
             }
             case BEHIND -> {
-                watcher.stream.leftBehind(watcher);
+                watcher.stream.removeUnsynced(watcher);
                 counters.slowWatchers.decrement();
             }
             case GONE -> throw new IllegalStateException("watcher " + watcher.id + " is gone already");
@@ -266,10 +267,10 @@ public final class WatchHub {
         displace(watcher);
         counters.watchers.decrement();
         account(watcher.stream, -watcher.spec.heapBytes());
-        var interest = watcher.interest;
-        if (--interest.users == 0) {
-            interests.remove(interest.key);
-            matcher.remove(interest.range(), interest);
+        var watcherGroup = watcher.watcherGroup;
+        if (--watcherGroup.watcherCount == 0) {
+            watcherGroups.remove(watcherGroup.key);
+            matcher.remove(watcherGroup.range(), watcherGroup);
         }
     }
 
@@ -298,38 +299,38 @@ public final class WatchHub {
             if (batch == null) {
                 break;
             }
-            bytes += batch.weight() + gather(batch);
+            bytes += batch.weight() + collectEvents(batch);
             end++;
         }
         if (end < from) {
-            fallBehind(newest);
+            unsyncAll(newest);
         } else {
             dispatched = end;
             deliver(from);
-            awaken();
+            syncWaiting();
             for (var stream : postponed) {
-                feed(stream);
+                catchUp(stream);
             }
             postponed.clear();
         }
-        List.copyOf(asking).forEach(this::answerProgress);
+        List.copyOf(awaitingProgress).forEach(this::respondToProgress);
         return true;
     }
 
     /// Collects the events of a batch for the matching groups. Returns the bytes used in addition to the changes
     /// themselves.
-    private long gather(Batch batch) throws IOException {
+    private long collectEvents(Batch batch) throws IOException {
         long more = 0;
         for (var change : batch.changes()) {
-            var takers = new ArrayList<WatcherGroup>(2);
-            matcher.match(change.key(), takers::add);
-            for (var interest : takers) {
-                if (interest.inStepCount() > 0 && interest.view().shows(change.type())) {
-                    if (interest.gathered.isEmpty()) {
-                        touched.add(interest);
+            var matched = new ArrayList<WatcherGroup>(2);
+            matcher.match(change.key(), matched::add);
+            for (var watcherGroup : matched) {
+                if (watcherGroup.syncedCount() > 0 && watcherGroup.view().shows(change.type())) {
+                    if (watcherGroup.collector.isEmpty()) {
+                        groupsWithEvents.add(watcherGroup);
                     }
-                    more += interest.gathered.add(
-                            change, interest.view(), historySource, limits.mostBytes(), eventBudget);
+                    more += watcherGroup.collector.add(
+                            change, watcherGroup.view(), historySource, limits.mostBytes(), eventBudget);
                 }
             }
         }
@@ -337,32 +338,32 @@ public final class WatchHub {
     }
 
     private void deliver(long from) {
-        for (var interest : touched) {
-            var status = interest.gathered.fate();
-            long tooLongAt = interest.gathered.tooLongAt();
-            var events = interest.gathered.take();
+        for (var watcherGroup : groupsWithEvents) {
+            var status = watcherGroup.collector.status();
+            long tooLargeAt = watcherGroup.collector.tooLargeAt();
+            var events = watcherGroup.collector.take();
             // Iterate backward: a removed watcher is replaced by the last one, which has already been handled.
-            for (int i = interest.inStepCount() - 1; i >= 0; i--) {
-                var watcher = interest.inStep(i);
+            for (int i = watcherGroup.syncedCount() - 1; i >= 0; i--) {
+                var watcher = watcherGroup.synced(i);
                 if (status == EventCollector.Status.TOO_MUCH) {
-                    end(watcher, TOO_MUCH);
+                    end(watcher, REVISION_TOO_LARGE);
                     flush(watcher.stream);
                 } else if (status == EventCollector.Status.POSTPONED) {
                     move(watcher, from);
-                    watcher.stream.tooLongAt = Math.min(watcher.stream.tooLongAt, tooLongAt);
+                    watcher.stream.tooLargeAt = Math.min(watcher.stream.tooLargeAt, tooLargeAt);
                     postponed.add(watcher.stream);
-                } else if (watcher.stream.takesEvents()) {
+                } else if (watcher.stream.canSendEvents()) {
                     send(watcher, events, dispatched);
                 } else {
                     move(watcher, from);
                 }
             }
         }
-        touched.clear();
+        groupsWithEvents.clear();
     }
 
     /// Syncs the waiting watchers whose start revision is next.
-    private void awaken() {
+    private void syncWaiting() {
         while (!waiting.isEmpty() && waiting.firstKey() <= dispatched + 1) {
             for (var watcher : List.copyOf(waiting.firstEntry().getValue())) {
                 move(watcher, watcher.next);
@@ -371,44 +372,44 @@ public final class WatchHub {
     }
 
     /// Makes all synced watchers unsynced, because the ring no longer holds the next revision.
-    private void fallBehind(long newest) throws IOException {
+    private void unsyncAll(long newest) throws IOException {
         long next = dispatched + 1;
         dispatched = newest;
-        for (var interest : interests.values()) {
-            for (int i = interest.inStepCount() - 1; i >= 0; i--) {
-                move(interest.inStep(i), next);
+        for (var watcherGroup : watcherGroups.values()) {
+            for (int i = watcherGroup.syncedCount() - 1; i >= 0; i--) {
+                move(watcherGroup.synced(i), next);
             }
         }
-        awaken();
+        syncWaiting();
         for (var stream : streams) {
-            feed(stream);
+            catchUp(stream);
         }
     }
 
     // Unsynced watchers
 
     /// Catches up a stream's unsynced watchers: inline for a short gap, or by queuing the stream for a page.
-    private void feed(WatchStream stream) throws IOException {
-        while (!stream.reading && !stream.behind.isEmpty() && stream.takesEvents()) {
+    private void catchUp(WatchStream stream) throws IOException {
+        while (!stream.reading && !stream.unsynced.isEmpty() && stream.canSendEvents()) {
             long earliest = Long.MAX_VALUE;
-            for (var watcher : stream.behind) {
+            for (var watcher : stream.unsynced) {
                 earliest = Math.min(earliest, watcher.next);
             }
             boolean isShort = dispatched - earliest < limits.inlineRevisions() && ring.get(earliest) != null;
-            if (isShort && stream.tooLongAt == WatchStream.NOWHERE) {
+            if (isShort && stream.tooLargeAt == WatchStream.NO_REVISION) {
                 long room = Math.min(limits.pageBytes(), limits.mostBytes());
                 var page = new CatchUp(stream, ring, historySource, limits, dispatched, room);
                 page.read();
                 accept(page);
             } else {
-                if (!stream.inLine) {
-                    stream.inLine = true;
-                    line.add(stream);
+                if (!stream.queuedForCatchUp) {
+                    stream.queuedForCatchUp = true;
+                    catchUpQueue.add(stream);
                 }
                 return;
             }
         }
-        answerProgress(stream);
+        respondToProgress(stream);
     }
 
     /// Returns the next catch-up page to read, or null. Each stream has at most one page in flight; the caller
@@ -417,17 +418,18 @@ public final class WatchHub {
     /// @param bytes lowers [WatchLimits#pageBytes] for this page
     /// @param room the [EventBudget] in bytes, capped at [WatchLimits#mostBytes]
     public @Nullable CatchUp nextCatchUp(long bytes, long room) {
-        for (int i = line.size(); i > 0; i--) {
-            var stream = line.remove();
-            if (!stream.closed && room < stream.roomNeeded) {
-                line.add(stream);
+        for (int i = catchUpQueue.size(); i > 0; i--) {
+            var stream = catchUpQueue.remove();
+            if (!stream.closed && room < stream.requiredBudget) {
+                catchUpQueue.add(stream);
                 continue;
             }
-            stream.inLine = false;
-            if (!stream.closed && !stream.reading && !stream.behind.isEmpty() && stream.takesEvents()) {
+            stream.queuedForCatchUp = false;
+            if (!stream.closed && !stream.reading && !stream.unsynced.isEmpty() && stream.canSendEvents()) {
                 stream.reading = true;
-                var less = limits.withPageBytes(Math.min(bytes, limits.pageBytes()));
-                return new CatchUp(stream, ring, historySource, less, dispatched, Math.min(room, limits.mostBytes()));
+                var pageLimits = limits.withPageBytes(Math.min(bytes, limits.pageBytes()));
+                return new CatchUp(
+                        stream, ring, historySource, pageLimits, dispatched, Math.min(room, limits.mostBytes()));
             }
         }
         return null;
@@ -439,34 +441,34 @@ public final class WatchHub {
         stream.reading = false;
         if (!stream.closed) {
             accept(page);
-            feed(stream);
+            catchUp(stream);
         }
     }
 
     private void accept(CatchUp page) {
         var stream = page.stream();
-        long tooLongAt = tooLongAt(page);
-        if (tooLongAt != WatchStream.NOWHERE || page.end() >= stream.tooLongAt) {
-            stream.tooLongAt = tooLongAt;
+        long tooLargeAt = tooLargeAt(page);
+        if (tooLargeAt != WatchStream.NO_REVISION || page.end() >= stream.tooLargeAt) {
+            stream.tooLargeAt = tooLargeAt;
         }
         // With the maximum budget, the page has served at least one watcher.
-        boolean mayHelp = tooLongAt != WatchStream.NOWHERE && page.room() < limits.mostBytes();
-        stream.roomNeeded = mayHelp ? Math.min(2 * page.room(), limits.mostBytes()) : 0;
+        boolean largerBudgetMayHelp = tooLargeAt != WatchStream.NO_REVISION && page.budgetBytes() < limits.mostBytes();
+        stream.requiredBudget = largerBudgetMayHelp ? Math.min(2 * page.budgetBytes(), limits.mostBytes()) : 0;
         for (var group : page.groups()) {
             if (page.compacted() > group.next) {
                 group.watchers.forEach(watcher -> endCompacted(watcher, group.next, page.compacted()));
-            } else if (group.fate() == EventCollector.Status.TOO_MUCH) {
+            } else if (group.status() == EventCollector.Status.TOO_MUCH) {
                 group.watchers.stream()
                         .filter(watcher -> stillAt(watcher, group.next))
-                        .forEach(watcher -> end(watcher, TOO_MUCH));
-            } else if (group.fate() == EventCollector.Status.KEPT && group.next <= page.end()) {
+                        .forEach(watcher -> end(watcher, REVISION_TOO_LARGE));
+            } else if (group.status() == EventCollector.Status.KEPT && group.next <= page.end()) {
                 for (var watcher : group.watchers) {
                     if (!stillAt(watcher, group.next)) {
                         continue;
                     }
                     if (group.events().isEmpty()) {
                         move(watcher, page.end() + 1);
-                    } else if (stream.takesEvents()) {
+                    } else if (stream.canSendEvents()) {
                         send(watcher, group.events(), page.end());
                         move(watcher, page.end() + 1);
                     }
@@ -477,12 +479,12 @@ public final class WatchHub {
     }
 
     /// Returns the first revision that was too large for a watcher that still needs it.
-    private static long tooLongAt(CatchUp page) {
-        long first = WatchStream.NOWHERE;
+    private static long tooLargeAt(CatchUp page) {
+        long first = WatchStream.NO_REVISION;
         for (var group : page.groups()) {
-            if (group.fate() == EventCollector.Status.POSTPONED
+            if (group.status() == EventCollector.Status.POSTPONED
                     && group.watchers.stream().anyMatch(watcher -> stillAt(watcher, group.next))) {
-                first = Math.min(first, group.tooLongAt());
+                first = Math.min(first, group.tooLargeAt());
             }
         }
         return first;
@@ -506,7 +508,7 @@ public final class WatchHub {
     private void send(Watcher watcher, Events events, long revision) {
         watcher.quiet = false;
         counters.events.add(events.count());
-        var watchSink = watcher.stream.outlet;
+        var watchSink = watcher.stream.sink;
         if (!watcher.spec.fragment() || events.size() < limits.eventBytes()) {
             watchSink.send(Response.events(watcher.id, revision, events));
             return;
@@ -519,12 +521,12 @@ public final class WatchHub {
     }
 
     private static void flush(WatchStream stream) {
-        while (!stream.answers.isEmpty() && stream.outlet.ready()) {
-            stream.outlet.send(stream.answers.remove());
+        while (!stream.pendingResponses.isEmpty() && stream.sink.ready()) {
+            stream.sink.send(stream.pendingResponses.remove());
         }
-        if (stream.answers.isEmpty() && stream.requestOpen) {
+        if (stream.pendingResponses.isEmpty() && stream.requestOpen) {
             stream.requestOpen = false;
-            stream.outlet.nextRequest();
+            stream.sink.nextRequest();
         }
     }
 
@@ -532,21 +534,21 @@ public final class WatchHub {
 
     /// Responds to a pending progress request if it is due. A watcher of a future revision gets no response,
     /// because its client would then resume from too early a revision.
-    private void answerProgress(WatchStream stream) {
-        boolean isDue = dispatched >= stream.progressAt && stream.behind.isEmpty() && stream.takesEvents();
+    private void respondToProgress(WatchStream stream) {
+        boolean isDue = dispatched >= stream.progressAt && stream.unsynced.isEmpty() && stream.canSendEvents();
         boolean allWait = stream.waiting > 0 && stream.waiting == stream.watchers.size();
         if (!isDue || allWait) {
             return;
         }
         stream.progressAt = WatchStream.NO_PROGRESS;
-        asking.remove(stream);
+        awaitingProgress.remove(stream);
         if (stream.waiting == 0) {
-            stream.outlet.send(Response.progress(Response.NO_WATCH, dispatched));
+            stream.sink.send(Response.progress(Response.NO_WATCH, dispatched));
             return;
         }
         for (var watcher : stream.watchers.values()) {
             if (watcher.place == Watcher.Source.IN_STEP) {
-                stream.answers.add(Response.progress(watcher.id, dispatched));
+                stream.pendingResponses.add(Response.progress(watcher.id, dispatched));
             }
         }
         flush(stream);
@@ -563,8 +565,8 @@ public final class WatchHub {
                 if (watcher.spec.progressNotify()
                         && watcher.quiet
                         && watcher.place == Watcher.Source.IN_STEP
-                        && stream.takesEvents()) {
-                    stream.outlet.send(Response.progress(watcher.id, dispatched));
+                        && stream.canSendEvents()) {
+                    stream.sink.send(Response.progress(watcher.id, dispatched));
                 }
                 watcher.quiet = true;
             }
@@ -597,11 +599,11 @@ public final class WatchHub {
     /// Returns the number of streams with a pending progress request. Each is checked on every dispatch, and the
     /// number never exceeds that of the open streams.
     public int asking() {
-        return asking.size();
+        return awaitingProgress.size();
     }
 
     /// Returns whether any watcher or progress request depends on dispatched revisions.
     public boolean isWatched() {
-        return !interests.isEmpty() || !asking.isEmpty();
+        return !watcherGroups.isEmpty() || !awaitingProgress.isEmpty();
     }
 }

@@ -21,13 +21,13 @@ public record WatchLimits(
         long mostBytes,
         long progressIntervalNanos) {
     /// The maximum size of a header of four ten-byte varints, the watch ID and the flags, including their tags.
-    private static final int HEAD_BYTES = 64;
+    private static final int HEADER_BYTES = 64;
 
     /// One response may use the maximum heap divided by this.
-    private static final int HEAP_PARTS = 8;
+    private static final int HEAP_DIVISOR = 8;
 
     /// A protobuf message is limited to 2 GiB, and needs headroom because it is sent together with others.
-    private static final int MOST_BYTES = Integer.MAX_VALUE - (64 << 20);
+    private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - (64 << 20);
 
     /// etcd's limits for the default `max-request-bytes`.
     public static final WatchLimits DEFAULTS = new WatchLimits(
@@ -36,7 +36,7 @@ public record WatchLimits(
             4096,
             64,
             1_572_864 + (512 << 10),
-            Math.min(MOST_BYTES, Runtime.getRuntime().maxMemory() / HEAP_PARTS),
+            Math.min(MAX_MESSAGE_BYTES, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR),
             600_000_000_000L);
 
     WatchLimits withPageBytes(long bytes) {
@@ -60,6 +60,6 @@ public record WatchLimits(
 
     /// Returns the bytes available for events in a response of the maximum size, after the header and the watch ID.
     long eventBytes() {
-        return Math.max(1, responseBytes - HEAD_BYTES);
+        return Math.max(1, responseBytes - HEADER_BYTES);
     }
 }

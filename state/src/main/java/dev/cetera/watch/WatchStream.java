@@ -13,18 +13,18 @@ public final class WatchStream {
     /// Marks that no progress request is pending.
     static final long NO_PROGRESS = Long.MAX_VALUE;
 
-    static final long NOWHERE = Long.MAX_VALUE;
+    static final long NO_REVISION = Long.MAX_VALUE;
 
-    private static final int MOST_ENDED = 1_000;
+    private static final int MAX_ENDED = 1_000;
 
-    final WatchSink outlet;
+    final WatchSink sink;
     final Map<Long, Watcher> watchers = new HashMap<>();
-    final Set<Watcher> behind = new LinkedHashSet<>();
+    final Set<Watcher> unsynced = new LinkedHashSet<>();
     /// The number of [#watchers] that wait for a future revision.
     int waiting;
     /// Control responses waiting for the transport, which are sent before any events. Bounded: the next request is
     /// read and progress is reported only when this is empty, and each watcher ends at most once.
-    final Deque<Response> answers = new ArrayDeque<>();
+    final Deque<Response> pendingResponses = new ArrayDeque<>();
 
     /// The most recent watches that the member canceled and the client has not. As with etcd, the client may still
     /// cancel them and wait for the response.
@@ -33,7 +33,7 @@ public final class WatchStream {
     long nextId;
 
     long watcherBytes;
-    /// Whether a request is being handled. The next one is requested once [#answers] is empty.
+    /// Whether a request is being handled. The next one is requested once [#pendingResponses] is empty.
     boolean requestOpen;
     /// The revision that must be dispatched before the pending progress request gets its response.
     long progressAt = NO_PROGRESS;
@@ -41,16 +41,16 @@ public final class WatchStream {
     /// Whether a catch-up page is being read for this stream.
     boolean reading;
     /// A revision at which a watcher's events became too large, and which is therefore read in its own page;
-    /// [#NOWHERE] if there is none.
-    long tooLongAt = NOWHERE;
+    /// [#NO_REVISION] if there is none.
+    long tooLargeAt = NO_REVISION;
     /// The minimum budget for the next page, set when the last page exceeded a smaller one.
-    long roomNeeded;
+    long requiredBudget;
     /// Whether this stream is in the hub's catch-up queue.
-    boolean inLine;
+    boolean queuedForCatchUp;
     boolean closed;
 
     WatchStream(WatchSink watchSink) {
-        this.outlet = watchSink;
+        this.sink = watchSink;
     }
 
     /// Returns the estimated heap usage of this stream's watchers.
@@ -62,29 +62,29 @@ public final class WatchStream {
     ///
     /// @param last the watch's final response
     void end(Response last) {
-        answers.add(last);
+        pendingResponses.add(last);
         ended.add(last.watchId());
-        if (ended.size() > MOST_ENDED) {
+        if (ended.size() > MAX_ENDED) {
             ended.removeFirst();
         }
     }
 
     /// Removes a watcher from the unsynced set. A page that was too large for it may fit the others.
-    void leftBehind(Watcher watcher) {
-        behind.remove(watcher);
-        roomNeeded = 0;
-        if (behind.isEmpty()) {
-            tooLongAt = NOWHERE;
+    void removeUnsynced(Watcher watcher) {
+        unsynced.remove(watcher);
+        requiredBudget = 0;
+        if (unsynced.isEmpty()) {
+            tooLargeAt = NO_REVISION;
         }
     }
 
     /// Returns the last revision that a page starting at `from` may include.
     long endOfPage(long from) {
-        return Math.max(from, tooLongAt - 1);
+        return Math.max(from, tooLargeAt - 1);
     }
 
     /// Returns whether events can be sent now.
-    boolean takesEvents() {
-        return answers.isEmpty() && outlet.ready();
+    boolean canSendEvents() {
+        return pendingResponses.isEmpty() && sink.ready();
     }
 }

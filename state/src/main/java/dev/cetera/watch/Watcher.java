@@ -16,7 +16,7 @@ final class Watcher {
 
     final WatchStream stream;
     final long id;
-    final WatcherGroup interest;
+    final WatcherGroup watcherGroup;
     final WatchSpec spec;
 
     Source place = Source.GONE;
@@ -30,7 +30,7 @@ final class Watcher {
     Watcher(WatchStream stream, long id, WatcherGroup group, WatchSpec spec) {
         this.stream = stream;
         this.id = id;
-        this.interest = group;
+        this.watcherGroup = group;
         this.spec = spec;
     }
 }

@@ -23,11 +23,11 @@ final class WatcherGroup {
 
     final Key key;
     /// The number of watchers in this group, in any state.
-    int users;
+    int watcherCount;
     /// The synced watchers. Each stores its position, so removal takes constant time.
-    private final List<Watcher> inStep = new ArrayList<>();
+    private final List<Watcher> synced = new ArrayList<>();
     /// The events of the current round.
-    final EventCollector gathered = new EventCollector();
+    final EventCollector collector = new EventCollector();
 
     WatcherGroup(Key key) {
         this.key = key;
@@ -42,23 +42,23 @@ final class WatcherGroup {
     }
 
     void join(Watcher watcher) {
-        watcher.position = inStep.size();
-        inStep.add(watcher);
+        watcher.position = synced.size();
+        synced.add(watcher);
     }
 
     void leave(Watcher watcher) {
-        var last = inStep.removeLast();
+        var last = synced.removeLast();
         if (last != watcher) {
-            inStep.set(watcher.position, last);
+            synced.set(watcher.position, last);
             last.position = watcher.position;
         }
     }
 
-    int inStepCount() {
-        return inStep.size();
+    int syncedCount() {
+        return synced.size();
     }
 
-    Watcher inStep(int position) {
-        return inStep.get(position);
+    Watcher synced(int position) {
+        return synced.get(position);
     }
 }
