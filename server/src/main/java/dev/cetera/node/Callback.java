@@ -10,7 +10,7 @@ public interface Callback<T> {
 
     void refused(Refusal why);
 
-    /// Returns a callback for an operation that its caller repeats anyway.
+    /// Returns a callback that ignores the result, for an operation that its caller retries anyway.
     static <T> Callback<T> ignoring() {
         return new Callback<>() {
             @Override

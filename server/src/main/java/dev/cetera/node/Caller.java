@@ -22,7 +22,8 @@ public sealed interface Caller {
     /// A user identified by a token that carries the auth revision at which it was issued.
     record UserAtRevision(String user, long revision) implements Caller {}
 
-    /// Returns the same caller under the current permissions, for something it has held since before they changed.
+    /// Returns the same caller at the current auth revision, for a resource that it acquired before the permissions
+    /// changed.
     default Caller ofNow() {
         return this instanceof UserAtRevision(var user, long _) ? new User(user) : this;
     }

@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public interface Node extends PeerRequestHandler {
-    // ---- who asks ----
+    // Authentication and authorization
 
     /// Returns a view of this member restricted to the caller's permissions. While authentication is disabled,
     /// every caller may do everything. The node that a member exposes acts as the member itself and checks no
@@ -94,7 +94,7 @@ public interface Node extends PeerRequestHandler {
     @Nullable
     Refusal mayWatch(byte[] key, byte[] rangeEnd);
 
-    // ---- who answers: plain reads of memory ----
+    // Member state, read from memory
 
     long clusterId();
 
@@ -103,7 +103,7 @@ public interface Node extends PeerRequestHandler {
     /// Returns the latest raft term that this member knows.
     long term();
 
-    /// The store's current revision.
+    /// Returns the store's current revision.
     long revision();
 
     /// Returns whether this member knows a leader.
@@ -150,7 +150,7 @@ public interface Node extends PeerRequestHandler {
     /// Returns the heap budget for responses that must be held in memory in full.
     ResponseMemoryBudget room();
 
-    /// The duration above which a unary RPC is logged as slow; [Long#MAX_VALUE] if none is.
+    /// Returns the duration above which a unary RPC is logged as slow, or [Long#MAX_VALUE] if that logging is disabled.
     default long slowCallNanos() {
         return Long.MAX_VALUE;
     }
@@ -158,7 +158,7 @@ public interface Node extends PeerRequestHandler {
     /// Returns the operations behind the v2 API, to which the permissions of [#as] do not apply.
     V2Backend v2();
 
-    // ---- key-value ----
+    // Key-value operations
 
     /// Reads a range. The read is linearizable unless the request is marked serializable.
     void range(RangeRequest request, Callback<RawRangeResponse> callback);
@@ -179,7 +179,7 @@ public interface Node extends PeerRequestHandler {
     /// revision. This is the wait of a linearizable read, without the read.
     void linearize(Callback<Long> callback);
 
-    // ---- leases ----
+    // Leases
 
     void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback);
 
@@ -194,7 +194,7 @@ public interface Node extends PeerRequestHandler {
 
     void leaseLeases(Callback<LeaseLeasesResponse> callback);
 
-    // ---- cluster and maintenance ----
+    // Cluster and maintenance
 
     void alarm(AlarmRequest request, Callback<AlarmResponse> callback);
 
@@ -231,6 +231,6 @@ public interface Node extends PeerRequestHandler {
     /// Validates, enables or cancels a downgrade of the cluster.
     void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback);
 
-    /// Takes the next step of a change of the cluster's release, and reports what remains.
+    /// Performs the next step of changing the cluster's release, and reports the remaining steps.
     void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback);
 }

@@ -37,7 +37,8 @@ public interface PeerRequestHandler {
     /// completes only after the revocation.
     ///
     /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
-    ///     `NOT_LEADER` if another member is the primary, or with `TIMED_OUT` if this member cannot tell in time
+    ///     `NOT_LEADER` if another member is the primary, or with `TIMED_OUT` if this member cannot determine that
+    ///     in time
     void renewAsPrimary(long lease, Callback<Long> callback);
 
     /// Returns this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease

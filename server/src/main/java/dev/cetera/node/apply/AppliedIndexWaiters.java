@@ -12,26 +12,28 @@ import java.util.PriorityQueue;
 ///
 /// Guarded by its own lock; callbacks run outside it.
 public final class AppliedIndexWaiters {
-    /// As long as etcd lets another member wait.
+    /// The maximum wait, which matches etcd's limit for a request from a peer.
     private static final long TIMEOUT_NANOS = 1_000_000_000;
 
     private record Waiter(long index, long deadlineNanos, Callback<Long> answer) {}
 
     private final int most;
 
-    // ---- guarded by this ----
+    // Guarded by this
     private final PriorityQueue<Waiter> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
     private long applied;
     private boolean stopping;
 
-    /// @param most who may wait at once
+    /// Creates an empty wait list.
+    ///
+    /// @param most the maximum number of concurrent waiters
     public AppliedIndexWaiters(int most) {
         this.most = most;
     }
 
-    /// Who has nothing to wait for is answered, however many wait.
+    /// Waits until `index` is applied. If it already is, completes immediately even when the wait list is full.
     ///
-    /// @param callback the applied index; refused with `TIMED_OUT` after a second
+    /// @param callback receives the applied index; fails with `TIMED_OUT` after one second
     public void await(long index, long nowNanos, Callback<Long> callback) {
         long reached;
         Refusal refusal;
@@ -74,7 +76,7 @@ public final class AppliedIndexWaiters {
         late.forEach(one -> one.answer().refused(Refusal.TIMED_OUT));
     }
 
-    /// Refuses all, and all that come later.
+    /// Fails all current and future waiters with `STOPPED`.
     public void close() {
         List<Waiter> rest;
         synchronized (this) {

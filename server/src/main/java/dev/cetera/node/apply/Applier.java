@@ -42,10 +42,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
     public sealed interface Task {
         record Committed(List<Entry> entries) implements Task {}
 
-        /// This member doesn't lead any more: it stops counting leases down.
+        /// Signals that this member lost leadership and must stop expiring leases.
         record Demoted() implements Task {}
 
-        /// The log goes on from a snapshot of another member: it replaces all state.
+        /// Replaces all state with a snapshot received from the leader.
         record Install(Snapshot snapshot) implements Task {}
 
         /// Signals that a snapshot for another member is queued in [PendingSnapshots], or that the previous one
@@ -56,91 +56,89 @@ public final class Applier implements Loop.Work<Applier.Task> {
         /// work.
         record ReleaseMemory() implements Task {}
 
-        /// Repeats a snapshot that [HandoverReadiness] requires and that could not be saved.
+        /// Retries a snapshot that [HandoverReadiness] requires and that could not be saved.
         record RetrySnapshot() implements Task {}
 
-        /// Signals that the releases for which a deferred entry waits may be known now.
+        /// Signals that the peer releases that a deferred entry needs may now be known.
         record Resume() implements Task {}
     }
 
-    /// Where the consequences go. None of it blocks.
+    /// The applier's outputs to the rest of the member. No method blocks.
     public interface Effects {
         void applied(long index);
 
-        /// A change of the membership is applied.
+        /// Reports that a conf change was applied.
         ///
-        /// @param change  for raft: about node 0 when it was refused
-        /// @param refusal null when it was not
+        /// @param change the change to pass to raft; its node ID is 0 if it was rejected
+        /// @param refusal the reason for the rejection, or null if the change was accepted
         void confChanged(ConfChange change, @Nullable MembershipRefusal refusal);
 
         void confChanged(ConfChangeV2 change);
 
-        /// The first entry of a leader's term is applied.
-        ///
-        /// @return whether this member is that leader
+        /// Returns whether this member is the leader of `term`. Called when the first entry of that term is applied.
         boolean leads(long term);
 
-        /// This member has become the leader of a term, knows all that was committed before, and counts leases
-        /// down.
+        /// Reports that this member leads a new term, has applied all entries of earlier terms, and now expires leases.
         void newTerm(long term);
 
         void compact(Compaction physicalHalf, Runnable whenDone);
 
-        /// Applying took long.
+        /// Reports a slow apply.
         void slow();
 
-        /// A v3 request was applied.
+        /// Reports that a v3 request was applied.
         void requestApplied(String operation, @Nullable Outcome<? extends Message> outcome, long nanos);
 
-        /// The index has left out what a compaction forgets.
+        /// Reports that the key index was compacted.
         void indexCompacted(long revision, long nanos);
 
-        /// So much waits for the backend that it should not wait for the next turn of the clock.
+        /// Requests a backend commit before the next commit interval, because many changes are pending.
         void commitSoon();
 
         void snapshot(Snapshot snapshot);
 
-        /// A snapshot for another member needs an image of the backend.
+        /// Requests a backend image for a snapshot that is to be sent to a peer.
         void depart(InstallSnapshot message);
 
-        /// There will be no snapshot for this member.
+        /// Reports that the snapshot requested for the given peer will not be sent.
         void notDeparted(long member);
 
-        /// A snapshot of another member begins to replace the state. To be followed by [#installed].
+        /// Reports that a received snapshot is about to replace the state. [#installed] follows.
         void installing();
 
-        /// The state is that of a snapshot of another member now.
+        /// Reports that a received snapshot has replaced the state.
         ///
-        /// @param unfinished a compaction that is to be driven on
+        /// @param unfinished a compaction to resume, or null
         void installed(SnapshotMeta meta, @Nullable Compaction unfinished);
 
-        /// A request was applied that there was no room for.
+        /// Reports that an applied request exceeded the backend quota.
         ///
-        /// @param answer gives its client the answer, once the alarm is raised
+        /// @param answer responds to the client; to be run once the alarm is raised
         void overQuota(Runnable answer);
 
-        /// This member has stopped counting leases down.
+        /// Reports that this member has stopped expiring leases.
         void demoted();
 
-        /// There is more to tidy when everything else is done.
+        /// Requests another [Task.ReleaseMemory] after the queued work.
         void tidyLater();
 
         void revoked(long lease);
 
-        /// A request may have set member attributes, the cluster version or the downgrade.
+        /// Reports that a request may have changed member attributes, the cluster version or the downgrade state.
         void clusterChanged();
 
-        /// Entries up to `index` may not suit the cluster version, and must not reach new members.
+        /// Requests truncation of the raft log up to `index`. These entries may be incompatible with the
+        /// cluster version and must not reach new members.
         void truncateLog(long index);
     }
 
-    /// Changes that the backend takes in one transaction at most, by etcd's measure.
+    /// The number of pending changes that triggers a backend commit. Matches etcd's default batch limit.
     private static final int COMMIT_AT_CHANGES = 10_000;
 
-    /// Keys looked at in one go to free memory: well under a millisecond.
+    /// The number of keys visited in one pass that frees memory. A pass takes well under a millisecond.
     private static final int TIDY_KEYS = 1_000;
 
-    /// Between two lines about refused requests, since a client can cause any number of them.
+    /// The minimum interval between log messages about failed requests, because a client can cause any number of them.
     private static final long REFUSALS_APART_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -178,12 +176,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     private long snapshotIndex;
 
-    /// Of data in the entries applied since the last snapshot.
+    /// The total data size of the entries applied since the last snapshot.
     private long bytesSinceSnapshot;
 
     private long appliedTerm;
 
-    /// The term whose first entry was applied last.
+    /// The latest term whose first entry has been applied.
     private long begunTerm;
 
     private long nextRefusalNanos;
@@ -230,7 +228,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.progress = progressOf(machine);
     }
 
-    /// During a replay the state is that of the backend, which is ahead of the applied index.
+    /// Reads the progress from the backend, whose state is ahead of the applied index during a WAL replay.
     private static Progress progressOf(StateMachine machine) {
         return new Progress(
                 machine.backend().consistentIndex(),
@@ -238,12 +236,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 machine.accounts().now().revision());
     }
 
-    /// As of the last applied entry.
+    /// Returns the progress as of the last applied entry.
     public Progress progress() {
         return progress;
     }
 
-    /// Whether an entry may be waiting for [Task.Resume].
+    /// Returns whether an entry may be waiting for [Task.Resume].
     public boolean isWaiting() {
         return waiting;
     }
@@ -304,7 +302,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    /// Returns the number of entries before the first one that was deferred.
+    /// Applies entries until one is deferred, and returns the number applied.
     private int apply(List<Entry> entries) throws IOException {
         if (entries.getFirst().index() != appliedIndex + 1) {
             throw new IllegalStateException(
@@ -360,7 +358,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         return count;
     }
 
-    /// The flag is set first, so that a response that arrives during the query causes a [Task.Resume].
+    /// Returns the release to apply a request as, or null if it is not known yet. Sets `waiting` first, so that a
+    /// peer's response that arrives during the lookup triggers a [Task.Resume].
     private @Nullable Version releaseFor(long requestId, Version fallback) {
         waiting = true;
         var release = releases.releaseFor(requestId, fallback);
@@ -419,7 +418,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         SnapshotInstaller.finished(meta.index());
     }
 
-    /// One at a time, between two batches: whoever asked may wait, and the clients of this member should not.
+    /// Creates the next snapshot requested for a peer. Creates at most one between two batches, so that peers wait
+    /// instead of this member's clients.
     private void makeDeparting() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
             if (appliedTerm <= request.term()
@@ -430,7 +430,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                         request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveLegacy())));
                 return;
             }
-            // The state is of a later term than the request, or must not spread.
+            // The state is from a later term than the request, or must not be replicated.
             pendingSnapshots.made();
             effects.notDeparted(request.to());
         }
@@ -440,7 +440,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         switch (applied) {
             case ApplyResult.Nothing(), ApplyResult.Deferred _ -> {}
             case ApplyResult.NewTerm(long term) -> {
-                // Other empty entries of a term only show who takes them.
+                // Later empty entries of a term are probes that a leader appends before it steps down.
                 boolean begins = term != begunTerm;
                 begunTerm = term;
                 if (begins && effects.leads(term)) {
@@ -503,7 +503,8 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    /// The log up to here can be forgotten once the snapshot is on disk.
+    /// Takes a snapshot at the applied index. The raft log up to that index can be discarded once the snapshot is
+    /// on disk.
     private void snapshot() {
         LOG.info("start to snapshot (applied: " + appliedIndex + ", lastsnap: " + snapshotIndex + ")");
         snapshotIndex = appliedIndex;

@@ -37,49 +37,51 @@ import java.util.function.Supplier;
 /// Confined to the "bolt" loop, except [#waitsForRoom].
 public final class Committer implements Loop.Work<Committer.Task> {
     public sealed interface Task {
-        /// Time to commit what has gathered, if anything.
+        /// Commits the pending changes, if any.
         record Commit() implements Task {}
 
         record Compact(Compaction physicalHalf, Runnable whenDone) implements Task {}
 
-        /// Time for the next piece of the compaction at hand.
+        /// Runs the next step of the current compaction.
         record Continue() implements Task {}
 
         record Save(Snapshot snapshot) implements Task {}
 
-        /// Takes an image of the file for another member.
+        /// Takes an image of the backend for a peer.
         ///
-        /// @param message complete; the file will contain at least what its snapshot covers
+        /// @param message the complete snapshot message; the image contains at least the entries that its
+        ///     snapshot covers
         record Image(Message.InstallSnapshot message, BooleanSupplier sameMembers) implements Task {}
 
-        /// A received database is needed or not.
+        /// Reports whether a received database is still needed.
         record Settled(long index, ReceivedDatabases.Disposition fate) implements Task {}
 
-        /// Time to delete files beyond those that are to be kept.
+        /// Deletes snapshot and WAL files beyond the retention limits.
         record Purge() implements Task {}
     }
 
-    /// Where the consequences go. None of it blocks.
+    /// The committer's outputs to the rest of the member. No method blocks.
     public interface Effects {
-        /// What had gathered is in the file, or a compaction is done: memory can let go of as much.
+        /// Reports that a commit or a compaction has finished, so the corresponding memory can be freed.
         void committed();
 
-        /// A snapshot is on disk; the log does not name it yet.
+        /// Reports that a snapshot is on disk. The WAL does not record it yet.
         void snapshotted(SnapshotMeta meta);
 
-        /// The disk had no space for a snapshot.
+        /// Reports that a snapshot could not be saved because the disk is full.
         void notSnapshotted();
 
-        /// An image is taken.
+        /// Reports that a backend image is ready to send.
         void imaged(OutgoingSnapshot snapshot);
 
-        /// It could not be, or is not to be yet.
+        /// Reports that a backend image could not be taken or must be postponed.
         void notImaged(Message.InstallSnapshot message);
 
-        /// An image can't be read, and the member must stop. Whoever reads it says so, on a thread of its own.
+        /// Reports that a backend image is unreadable, which is fatal to the member. Called on the thread that
+        /// reads the image.
         void unreadable(Throwable why);
 
-        /// From which snapshot on a restart would read the log.
+        /// Returns the snapshot from which a restart would replay the WAL.
         Wal.SnapshotMark counted();
     }
 
@@ -87,18 +89,19 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private static final Log MVCC_LOG = Log.of("mvcc");
     private static final Log FILE_LOG = Log.of("pkg/fileutil");
 
-    /// How often the time that a commit took is rested before the next, where it only shortens the file.
+    /// The pause after a commit that only shrinks the backend, as a multiple of that commit's duration.
     private static final int REST = 9;
 
-    /// Each attempt lays out all that waits, which is more and more: it must not come with every batch that is
-    /// applied.
+    /// The retry interval when the disk is full. Each attempt lays out all pending changes, which keep growing, so
+    /// it must not run after every applied batch.
     private static final long REST_WHEN_FULL_NANOS = 1_000_000_000;
 
-    /// An attempt that finds no room for a whole segment takes all that is left for a moment, and others go
-    /// without.
+    /// The retry interval for WAL preallocation. A failed attempt briefly consumes all remaining disk space, which
+    /// can make other writes fail.
     private static final long REST_WITHOUT_SEGMENT_NANOS = 10_000_000_000L;
 
-    /// Between two lines about what the file lacks: while it does, somebody may take a copy of it for a backup.
+    /// The interval between log messages about entries missing from the backend. The message repeats because an
+    /// operator may copy the file as a backup in the meantime.
     private static final long LACK_TOLD_APART_NANOS = 60_000_000_000L;
 
     private final Backend backend;
@@ -112,26 +115,28 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final Effects effects;
     private final Runnable continueSoon;
     private final Supplier<Version> release;
-    /// When the last attempt to make the next segment of the log failed; 0 when it went well.
+    /// The time of the last failed WAL preallocation, or 0 if the last attempt succeeded.
     private long notPreparedAt;
-    /// When the last commit found no room; 0 when it found some.
+    /// The time at which the last commit found the disk full, or 0 if it succeeded.
     private volatile long fullAt;
-    /// Likewise the last piece of a compaction. It rests by itself, so that neither keeps the other from its turn:
-    /// a compaction may fit in where a commit does not, and makes room for it.
+    /// Like `fullAt`, but for the last compaction step. Commits and compactions back off independently, because a
+    /// compaction step may fit where a commit does not, and it frees space for the commit.
     private long compactionFullAt;
-    /// When it was last told what the file lacks; means nothing while there is room.
+    /// The time of the last log message about entries missing from the backend. Valid only while the disk is full.
     private long lackToldAt;
-    /// Until when the file stays as long as it is, unless there is something to commit.
+    /// The time before which an idle member does not shrink the backend again.
     private long restUntil;
-    /// When the compaction at hand began; 0 when there is none.
+    /// The start time of the current compaction, or 0 if there is none.
     private long compactingSince;
 
     private final ArrayDeque<Task.Compact> compactions = new ArrayDeque<>();
-    /// Since when there has been one to do at any time; means nothing while there is none.
+    /// The time since which the compaction queue has been non-empty. Valid only while it is non-empty.
     private long busySince;
 
-    /// @param compactingNanos as in [dev.cetera.node.spi.NodeLimits]
-    /// @param continueSoon    brings a [Task.Continue] after a pause that leaves the disk to others
+    /// Creates a committer.
+    ///
+    /// @param compactingNanos see [dev.cetera.node.spi.NodeLimits]
+    /// @param continueSoon enqueues a [Task.Continue] after a pause that leaves disk time for other I/O
     public Committer(
             Backend backend,
             Snapshots snapshots,
@@ -188,7 +193,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
-    /// @return false when there is no room, or was none a moment ago
+    /// Commits the backend. Returns false if the disk is full or a recent attempt found it full.
     private boolean commit() throws IOException {
         if (isResting(fullAt)) {
             return false;
@@ -197,8 +202,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
         try {
             backend.commit();
         } catch (IOException failed) {
-            // The file is as it was before. What was acknowledged is in the log, and goes into the file when there is
-            // room again; when too much waits for that, new requests are refused.
+            // The backend is unchanged. Acknowledged writes are in the WAL and are committed once disk space is
+            // available. If too many accumulate, new requests are rejected.
             waitForRoom(failed);
             long now = time.nanos();
             if (fullAt == 0 || now - lackToldAt >= LACK_TOLD_APART_NANOS) {
@@ -214,14 +219,14 @@ public final class Committer implements Loop.Work<Committer.Task> {
         return true;
     }
 
-    /// To be called when a commit has found no room.
+    /// Logs which entries are missing from the backend after a commit found the disk full.
     public static void tellWhatIsLacking(Backend backend) {
         LOG.error(backend.path() + " is out of disk space: it ends at index " + backend.committedIndex()
                 + ", and later entries up to index " + backend.consistentIndex()
                 + " are only in the WAL. Free disk space; a copy of this file lacks them");
     }
 
-    /// Whether the last commit found none.
+    /// Returns whether the last commit found the disk full.
     public boolean waitsForRoom() {
         return fullAt != 0;
     }
@@ -230,7 +235,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         return since != 0 && time.nanos() - since < REST_WHEN_FULL_NANOS;
     }
 
-    /// As [#requireOnlyFull]; tells of it once.
+    /// Like [#requireOnlyFull], but also logs the first of consecutive failures.
     private void waitForRoom(IOException failed) throws IOException {
         requireOnlyFull(failed);
         if (fullAt == 0 && compactionFullAt == 0) {
@@ -238,8 +243,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
-    /// A commit also makes a file shorter that is longer than it should be. A member that has nothing to
-    /// commit does it all the same, and leaves the disk to others nine tenths of the time.
+    /// Shrinks an oversized backend file. Every commit does this too; an idle member does it here and uses the disk
+    /// at most a tenth of the time.
     private void shrink() throws IOException {
         long began = time.nanos();
         if (began - restUntil < 0) {
@@ -257,14 +262,15 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
-    /// A full disk is waited out where nothing has been changed by the attempt; everything else is fatal.
+    /// Rethrows the failure, which is then fatal, unless the disk is full and the attempt left the backend unchanged.
     private void requireOnlyFull(IOException failed) throws IOException {
         if (!(failed instanceof DiskFullException) || !backend.isWritable()) {
             throw failed;
         }
     }
 
-    /// A failure leaves the log as it was: the change of segments will try once more, and there it is fatal.
+    /// Preallocates the next WAL segment. A failure leaves the WAL unchanged; the segment cut tries once more, and
+    /// a failure there is fatal.
     private void prepareNext() {
         long now = time.nanos();
         if (notPreparedAt != 0 && now - notPreparedAt < REST_WITHOUT_SEGMENT_NANOS) {
@@ -328,7 +334,8 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
-    /// What can't go, because too many files are open to look for it perhaps, may stay until the next time.
+    /// Deletes old snapshot and WAL files. After a failure, such as too many open files, they remain until the next
+    /// purge.
     private void purge() {
         var mark = effects.counted();
         var kept = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
@@ -343,12 +350,12 @@ public final class Committer implements Loop.Work<Committer.Task> {
         }
     }
 
-    /// The file may have gone further than the message by now: its receiver passes over the entries that the
-    /// file contains, and takes up those that only the legacy tree lacks, as it would after a restart.
+    /// Takes a backend image for a peer. The backend may be ahead of the message by now: as after a restart, the
+    /// receiver skips the entries that the backend contains and applies those that only the v2 store lacks.
     ///
-    /// Members of etcd 3.2 and 3.3 that are sent a file in the middle of a compaction hang until they are started
-    /// again. So raft is to ask once more later; but not for ever, since compactions may follow each other without
-    /// a gap, or wait for room.
+    /// etcd 3.2 and 3.3 members hang until restarted if they receive a backend in the middle of a compaction. The
+    /// snapshot therefore fails during a compaction, and raft retries later. This delay is bounded, because
+    /// compactions may run back to back or wait for disk space.
     private void image(Message.InstallSnapshot message, BooleanSupplier sameMembers) throws IOException {
         if (!commit()) {
             effects.notImaged(message);
@@ -379,7 +386,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         LOG.info("wrote database snapshot out [total bytes: " + bytes + "]");
     }
 
-    /// The backend must never be behind the newest snapshot, so it goes to disk first.
+    /// Saves a snapshot. Commits the backend first, because it must never be behind the newest snapshot.
     private void save(Snapshot snapshot) throws IOException {
         long began = time.nanos();
         long encodingNanos;
@@ -391,7 +398,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             snapshots.save(snapshot.meta(), encoded);
         } catch (IOException failed) {
             requireOnlyFull(failed);
-            // The next one will do; until then the log stays longer.
+            // The raft log is retained until a later snapshot succeeds.
             LOG.warning("failed to save a snapshot (" + failed.getMessage() + ")");
             effects.notSnapshotted();
             return;

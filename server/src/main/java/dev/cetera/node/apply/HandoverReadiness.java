@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 public final class HandoverReadiness {
     private static final long RETRY_NANOS = 5_000_000_000L;
 
+    /// The snapshot that a cluster version requires.
+    ///
     /// @param index the last entry that must not be replayed; 0 for none
     private record Requirement(@Nullable Version version, long index) {}
 
@@ -32,8 +34,8 @@ public final class HandoverReadiness {
 
     /// Returns the cluster version for which the member is ready, or null if it is not ready.
     ///
-    /// @param snapshotIndex of the newest snapshot that the WAL records
-    /// @param firstIndex of raft's log in memory
+    /// @param snapshotIndex the index of the newest snapshot that the WAL records
+    /// @param firstIndex the first index of the in-memory raft log
     public @Nullable Version readyVersion(long snapshotIndex, long firstIndex) {
         var now = requirement;
         return snapshotIndex >= now.index() && firstIndex > now.index() ? now.version() : null;
@@ -45,7 +47,8 @@ public final class HandoverReadiness {
         snapshotFailed.set(true);
     }
 
-    /// Returns true once for each failure of a required snapshot. The next regular one may be days away.
+    /// Returns true once for each failure of a required snapshot. A retry is needed because the next regular
+    /// snapshot may be days away.
     public boolean takeRetry(long snapshotIndex, long nowNanos) {
         return snapshotFailed.get()
                 && nowNanos - failedNanos >= RETRY_NANOS

@@ -26,7 +26,7 @@ public final class MembershipLogger {
         this.clusterId = MemberId.text(clusterId);
     }
 
-    /// What a snapshot held.
+    /// Logs the members and cluster version loaded from a snapshot.
     public void loaded(Membership from) {
         for (var member : from.members()) {
             LOG.info(added(member) + " from store");
@@ -40,7 +40,7 @@ public final class MembershipLogger {
         }
     }
 
-    /// What one entry changed.
+    /// Logs the changes made by one entry.
     void changed(Membership before, Membership after) {
         for (var member : after.members()) {
             var known = before.member(member.id());

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemovalHandler {
     private static final long LINGER_NANOS = 1_000_000_000;
 
-    /// Of a leader that nobody takes over from.
+    /// How long a removed leader keeps running if no other member takes over.
     private static final long LINGER_LEADING_NANOS = 5_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -23,19 +23,21 @@ public final class RemovalHandler {
     private final AtomicBoolean told = new AtomicBoolean();
     private volatile @Nullable Applied applied;
 
-    /// @param removed told once
+    /// Creates a handler.
+    ///
+    /// @param removed called once, when the member must stop
     public RemovalHandler(Runnable removed) {
         this.removed = removed;
     }
 
-    /// The removal is applied here.
+    /// Records that this member has applied its own removal.
     public void applied(long nowNanos) {
         if (applied == null) {
             applied = new Applied(nowNanos);
         }
     }
 
-    /// Somebody else says so.
+    /// Stops the member immediately, as when a peer reports the removal.
     public void learned() {
         if (told.compareAndSet(false, true)) {
             LOG.error("the member has been permanently removed from the cluster");

@@ -35,7 +35,7 @@ public final class SlowRequestLogger {
         this.warnNanos = warnNanos;
     }
 
-    /// Whether a request took so long that it is worth a line.
+    /// Returns whether a request was slow enough to be logged.
     public boolean isSlow(long tookNanos) {
         return tookNanos > warnNanos;
     }
@@ -66,7 +66,7 @@ public final class SlowRequestLogger {
         };
     }
 
-    /// Why a request was refused when it was applied; null when it was not.
+    /// Returns the error of a request that failed at apply time, or null if it did not fail.
     static @Nullable Refusal refusal(ApplyResult applied) {
         return outcome(applied) instanceof Outcome.Refused<? extends Message>(var why) ? why : null;
     }
@@ -113,7 +113,7 @@ public final class SlowRequestLogger {
         return '"' + RequestFormatter.cut(text).replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    /// The size is that of the message as etcd has it at this point: with nothing but the revision in its header.
+    /// Formats a range result. As in etcd at this stage, the size counts a header that contains only the revision.
     private static String result(RawRangeResponse found) {
         var rest = found.rest();
         long kvs = rest == null

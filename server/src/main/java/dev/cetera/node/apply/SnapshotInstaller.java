@@ -32,10 +32,10 @@ public final class SnapshotInstaller {
         this.membershipLogger = membershipLogger;
     }
 
-    /// Exchanges the whole state. An error is fatal. To be followed by [#finished].
+    /// Replaces the entire state. An error is fatal. The caller must call [#finished] afterwards.
     ///
-    /// @param before index of the snapshot that was the newest
-    /// @return a compaction that is to be driven on, null for none
+    /// @param before the index of the previous snapshot
+    /// @return a compaction to resume, or null
     @Nullable
     Compaction install(Snapshot snapshot, long before) throws IOException {
         LOG.info("applying snapshot at index " + before + "...");
@@ -61,13 +61,13 @@ public final class SnapshotInstaller {
         return unfinished;
     }
 
-    /// It is part of one step here, or done as quickly as said.
+    /// Logs the start and end of an etcd step that has no separate counterpart here or takes no measurable time.
     private static void done(String part) {
         LOG.info(part + "...");
         LOG.info("finished " + part);
     }
 
-    /// The connections to other members are those of the new membership.
+    /// Logs the end of the installation, once the transport has been updated to the new membership.
     static void finished(long index) {
         done("removing old peers from network");
         done("adding peers from new cluster configuration into network");

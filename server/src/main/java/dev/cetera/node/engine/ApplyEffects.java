@@ -76,7 +76,7 @@ final class ApplyEffects implements Applier.Effects {
     public void applied(long index) {
         var applied = new RaftLoop.Input.Applied(index);
         if (status.get().leader() == 0) {
-            loops.raft(applied); // it may stand for election now
+            loops.raft(applied); // wake the raft loop: it may campaign now
         } else {
             loops.raftInPassing(applied);
         }

@@ -22,8 +22,10 @@ final class CommitEffects implements Committer.Effects {
     private final Runnable snapshotFailed;
     private final Consumer<Throwable> fatal;
 
-    /// @param counted the newest snapshot that the log has a record of
-    /// @param fatal   told what makes it unsafe to go on
+    /// Creates the effects.
+    ///
+    /// @param counted returns the newest snapshot that the WAL records
+    /// @param fatal called with an error after which the member cannot safely continue
     CommitEffects(
             Loops loops,
             RaftTransport transport,
@@ -44,7 +46,7 @@ final class CommitEffects implements Committer.Effects {
         loops.apply(new Applier.Task.ReleaseMemory());
     }
 
-    /// The log may forget what the snapshot covers, once it names the snapshot.
+    /// Records the snapshot in the WAL, after which the entries that it covers can be discarded.
     @Override
     public void snapshotted(SnapshotMeta meta) {
         loops.wal(new WalWriter.Task.Snapshotted(meta));

@@ -72,21 +72,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: proposals, reads and messages may come from any thread; each loop runs on one.
 public final class Engine implements RaftReceiver {
-    /// Of what a leader has appended and a quorum has not: a leader cut off from the others fills its memory
-    /// no further until it steps down.
+    /// The limit on a leader's uncommitted entries. Bounds the memory of a partitioned leader until it steps down.
     private static final long MAX_UNCOMMITTED_BYTES =
             Math.min(512L << 20, Runtime.getRuntime().maxMemory() / 4);
 
-    /// Of committed entries that are not applied here, beyond which no more are taken from the leader: it goes on
-    /// while this member puts a database of gigabytes in the place of its own. As much as the memory allows, since
-    /// who stays too far behind needs another database.
+    /// The size of committed but unapplied entries above which appends from the leader are dropped. The leader
+    /// keeps committing while this member installs a snapshot of several gigabytes. The limit is generous, because
+    /// a member that falls too far behind needs another snapshot.
     private static final long MAX_UNAPPLIED_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
-    /// Entries that are committed and not applied here: what is applied in a third of a second, as etcd's 5,000 are
-    /// there. A member that was short of processor time for a moment has that many, and turns nobody away.
+    /// The maximum gap between the commit index and the applied index before requests are rejected. Like etcd's
+    /// 5,000, it corresponds to about a third of a second of applying, so a brief CPU shortage rejects nothing.
     private static final long MAX_BEHIND = 50_000;
 
-    /// Of the backend file, at most.
+    /// The largest recommended backend quota.
     private static final long RECOMMENDED_QUOTA_BYTES = 8L << 30;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -127,12 +126,12 @@ public final class Engine implements RaftReceiver {
     private final Applier applier;
     private final Loops loops;
 
-    /// A tick that the raft loop has not come to: a second one would only make it hurry.
+    /// Whether a tick is queued for the raft loop. Queuing a second one would make raft's timers run fast.
     private final AtomicBoolean tickWaits = new AtomicBoolean();
 
     private final AtomicBoolean tickMissed = new AtomicBoolean();
 
-    /// Whether anything has gone wrong that the member can't go on after.
+    /// Whether a fatal error has occurred.
     private final AtomicBoolean failed = new AtomicBoolean();
 
     private final Consumer<Throwable> fatal;
@@ -148,7 +147,7 @@ public final class Engine implements RaftReceiver {
         BOLT
     }
 
-    /// Opens the data directory. Nothing moves yet.
+    /// Opens the data directory and creates the engine. The loops are not started.
     public static Engine open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
             throws IOException {
         var result = Bootstrap.open(disk, config, watchers, environment);
@@ -360,16 +359,15 @@ public final class Engine implements RaftReceiver {
         return loops.all();
     }
 
-    /// Works off what has gathered for one stage, on the caller's thread; only where the loops were not
-    /// started.
+    /// Processes one batch of a stage on the calling thread. Allowed only if the loops were not started.
     ///
-    /// @return false when there was nothing
-    /// @throws Exception what would be fatal to the member
+    /// @return false if the stage's queue was empty
+    /// @throws Exception an error that is fatal to the member
     public boolean turn(Stage stage) throws Exception {
         return loops.turn(stage);
     }
 
-    // ---- facts, for any thread ----
+    // State, readable from any thread
 
     @Override
     public long memberId() {
@@ -386,7 +384,7 @@ public final class Engine implements RaftReceiver {
         return machine.members().now();
     }
 
-    /// The etcd release that this member presents.
+    /// Returns the etcd release that this member presents.
     public Version release() {
         return release.get();
     }
@@ -406,7 +404,7 @@ public final class Engine implements RaftReceiver {
         return peerReleases.usableVersion(release());
     }
 
-    /// Whether the cluster version, or the release of an etcd member that is ahead of it, has a feature.
+    /// Returns whether the cluster version, or the release of an etcd member that is ahead of it, has a feature.
     public boolean anyMemberMayHave(Feature feature) {
         return feature.in(usableVersion()) || peerReleases.anyEtcdHas(feature);
     }
@@ -456,7 +454,7 @@ public final class Engine implements RaftReceiver {
         return raft.status();
     }
 
-    /// Raft's configuration, as of the last applied change.
+    /// Returns raft's configuration as of the last applied conf change.
     public ConfState confState() {
         return raft.confState();
     }
@@ -465,7 +463,7 @@ public final class Engine implements RaftReceiver {
         return applier.appliedIndex();
     }
 
-    /// The first index that raft's log still has in memory, as of the end of the raft loop's last batch.
+    /// Returns the first index of the in-memory raft log, as of the end of the raft loop's last batch.
     public long firstIndex() {
         return raft.firstIndex();
     }
@@ -474,7 +472,7 @@ public final class Engine implements RaftReceiver {
         return backendIsBehind() || status().commit() - appliedIndex() > MAX_BEHIND;
     }
 
-    /// Commits go on by themselves meanwhile.
+    /// Returns whether too many changes await a backend commit. Commits continue regardless, so the backlog drains.
     private boolean backendIsBehind() {
         return machine.backend().pendingBytes() > mostPendingBytes;
     }
@@ -491,7 +489,8 @@ public final class Engine implements RaftReceiver {
         return proposer.requests().size() + proposer.v2Requests().size();
     }
 
-    /// Whoever asks for it while there is something to do gets numbers of different moments.
+    /// Returns the counts of in-flight work. They are not read atomically, so they may be inconsistent on a busy
+    /// member.
     public InFlightCounts outstanding() {
         var requests = proposer.requests();
         var changes = proposer.changes();
@@ -518,7 +517,7 @@ public final class Engine implements RaftReceiver {
         return wal.bytesWritten();
     }
 
-    // ---- requests, from any thread ----
+    // Requests, from any thread
 
     public Proposer proposer() {
         return proposer;
@@ -532,10 +531,10 @@ public final class Engine implements RaftReceiver {
         return backgroundTasks.leaderForwarder();
     }
 
-    /// Hands leadership over to another voter.
+    /// Transfers leadership to another voter.
     ///
-    /// @param callback `target` once that is known to lead; refused where this member doesn't lead, or when it
-    ///               takes longer than a request may
+    /// @param callback receives `target` once it is known to be the leader; fails if this member is not the leader
+    ///     or the request timeout expires
     public void transferLeader(long target, Callback<Long> callback) {
         var now = status();
         if (now.role() != Role.LEADER) {
@@ -547,39 +546,39 @@ public final class Engine implements RaftReceiver {
         }
     }
 
-    /// Starts an election, if this member may.
+    /// Starts an election if this member is eligible.
     public void campaign() {
         loops.raft(new RaftLoop.Input.Campaign());
     }
 
-    /// Answers with an applied index once everything acknowledged before this call can be read here; on the
-    /// caller's thread where that is known at once, else where [NodeEnvironment#reading] runs it.
+    /// Completes with an applied index once every write acknowledged before this call is readable locally. The
+    /// callback runs on the calling thread if that already holds, and otherwise on [NodeEnvironment#reading].
     public void linearize(Callback<Long> callback) {
         if (stopping) {
             callback.refused(Refusal.STOPPED);
         } else if (raft.leadsAlone()) {
-            // Nobody else can commit anything, and whatever was acknowledged was applied first.
+            // No other member can commit, and every acknowledged write has already been applied.
             callback.done(applier.appliedIndex());
         } else if (reads.await(callback, time.nanos() + config.requestTimeoutNanos())) {
             loops.raft(new RaftLoop.Input.ReadRound());
         }
     }
 
-    /// A number for a lease whose client left the choice to us.
+    /// Returns an ID for a lease whose client did not choose one.
     public long newLeaseId() {
         return ids.nextLease();
     }
 
-    // ---- what other members ask, from any thread ----
+    // Peer requests, from any thread
 
     /// See [dev.cetera.node.PeerRequestHandler#caughtUp].
     public void caughtUp(Callback<Long> callback) {
         backgroundTasks.catchingUp().await(status().commit(), time.nanos(), callback);
     }
 
-    /// Answers once an entry is applied here that a client's token names.
+    /// Completes once this member has applied the index in a client's token.
     ///
-    /// @param callback refused with `TIMED_OUT` when that takes longer than a second
+    /// @param callback fails with `TIMED_OUT` after one second
     public void whenApplied(long index, Callback<Long> callback) {
         backgroundTasks.tokens().await(index, time.nanos(), callback);
     }
@@ -595,7 +594,7 @@ public final class Engine implements RaftReceiver {
             @Override
             public void refused(Refusal why) {
                 if (why == Refusal.NOT_LEADER) {
-                    // Who has just come to lead counts leases down when it has applied all that was committed.
+                    // A new leader becomes the lease primary only after it has applied all committed entries.
                     caughtUp(Callback.onTheWayTo(
                             callback, _ -> backgroundTasks.keepAlives().renew(lease, callback)));
                 } else {
@@ -605,11 +604,11 @@ public final class Engine implements RaftReceiver {
         });
     }
 
-    // ---- what the link delivers, from any thread ----
+    // Transport callbacks, from any thread
 
     @Override
     public boolean receive(dev.cetera.raft.Message message) {
-        // A snapshot comes with its database or not at all.
+        // A snapshot is accepted only together with its database.
         if (stopping || message instanceof InstallSnapshot || !inboundFilter.admit(message)) {
             return false;
         }
@@ -633,7 +632,7 @@ public final class Engine implements RaftReceiver {
         if (stopping || !inboundFilter.admit(message)) {
             throw new IOException("the snapshot is not for this member, or the member is busy or stopping");
         }
-        // From here on there may be only a few of them.
+        // From here on, ReceivedDatabases limits the number of snapshots.
         inboundFilter.release(message);
         return received.open(message);
     }
@@ -648,10 +647,10 @@ public final class Engine implements RaftReceiver {
         removalHandler.learned();
     }
 
-    // ---- the clock ----
+    // Periodic tasks
 
-    /// Every `tickMillis`. A tick that comes while the last one still waits is dropped: time that has passed
-    /// unnoticed must not pass all at once.
+    /// Advances raft's clock; called every `tickMillis`. A tick is dropped while the previous one is still queued,
+    /// so that ticks do not arrive in a burst after a stall.
     public void tick() {
         long now = time.nanos();
         loops().forEach(Loop::endLateRound);
@@ -679,23 +678,23 @@ public final class Engine implements RaftReceiver {
         tickWaits.set(false);
     }
 
-    /// Every 100 ms: what has gathered goes to the backend file.
+    /// Commits pending changes to the backend. Called every 100 ms.
     public void commit() {
         loops.bolt(new Committer.Task.Commit());
     }
 
-    /// The pause of a compaction is over.
+    /// Resumes a compaction after the pause between two steps.
     public void compactMore() {
         loops.bolt(new Committer.Task.Continue());
     }
 
-    /// Every 30 s: files beyond those that are to be kept go.
+    /// Deletes snapshot and WAL files beyond the retention limits. Called every 30 s.
     public void purge() {
         loops.bolt(new Committer.Task.Purge());
     }
 
-    /// Every 500 ms: gives up on requests whose time is over, has ended leases revoked, and says what the
-    /// cluster does not know yet about this member.
+    /// Expires timed-out requests, revokes expired leases, and publishes this member's attributes if necessary.
+    /// Called every 500 ms.
     public void sweep() {
         long now = time.nanos();
         proposer.expire(now, timeoutClassifier::why, nodeMetrics::proposalFailed);
@@ -705,7 +704,7 @@ public final class Engine implements RaftReceiver {
         if (readiness.takeRetry(walEffects.newestSnapshot().index(), now)) {
             loops.apply(new Applier.Task.RetrySnapshot());
         }
-        // Before anything is proposed: leadership is only handed on when the others have all of the log.
+        // Runs before anything is proposed, because leadership is transferred only when the peers have the entire log.
         diskStallStepDown.check(now);
         backgroundTasks.sweep(now);
         var _ = peerReleases.refresh();
@@ -727,10 +726,10 @@ public final class Engine implements RaftReceiver {
         }
     }
 
-    // ---- the end ----
+    // Shutdown
 
-    /// The member can't go on: from here on nothing is acknowledged, and nothing more is done with the files
-    /// beyond the batches at hand. Whoever started the member is told, once.
+    /// Stops the member after a fatal error. Nothing more is acknowledged, and file I/O ends with the current
+    /// batches. The member's owner is notified once.
     public void fail(Throwable why) {
         if (!failed.compareAndSet(false, true)) {
             return;
@@ -743,7 +742,7 @@ public final class Engine implements RaftReceiver {
         }
     }
 
-    /// Refuses all that wait, and all that come later.
+    /// Fails all pending and future requests.
     public void refuseAll() {
         stopping = true;
         proposer.close();
@@ -752,8 +751,7 @@ public final class Engine implements RaftReceiver {
         transfers.close();
     }
 
-    /// Writes what has gathered and closes the files. The loops must have stopped. After a failure nothing is
-    /// written any more.
+    /// Commits pending changes and closes the files. The loops must have stopped. Writes nothing after a fatal error.
     public void close() throws IOException {
         stopping = true;
         try (var _ = wal) {

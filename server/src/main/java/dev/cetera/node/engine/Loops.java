@@ -15,7 +15,9 @@ final class Loops {
     private final Loop<Applier.Task> apply;
     private final Loop<Committer.Task> bolt;
 
-    /// @param fatal told what escapes from any of them
+    /// Creates the loops.
+    ///
+    /// @param fatal receives any exception that a loop throws
     Loops(Consumer<Throwable> fatal) {
         raft = new Loop<>("raft", fatal);
         wal = new Loop<>("wal", fatal);
@@ -23,7 +25,7 @@ final class Loops {
         bolt = new Loop<>("bolt", fatal);
     }
 
-    /// Who works in them; called once, before anything turns.
+    /// Sets the handler of each loop. Called once, before the loops run.
     void connect(RaftLoop raftLoop, WalWriter walWriter, Applier applier, Committer committer) {
         raft.does(raftLoop);
         wal.does(walWriter);
@@ -35,7 +37,8 @@ final class Loops {
         raft.offer(input);
     }
 
-    /// For what has time until the next input, which a tick brings at the latest.
+    /// Enqueues an input without waking the raft loop. It is processed with the next input, at the latest the next
+    /// tick.
     void raftInPassing(RaftLoop.Input input) {
         raft.mention(input);
     }
@@ -52,7 +55,7 @@ final class Loops {
         bolt.offer(task);
     }
 
-    /// In the order of a request's way through them.
+    /// Returns the loops in the order in which a request passes through them.
     List<Loop<?>> all() {
         return List.of(raft, wal, apply, bolt);
     }

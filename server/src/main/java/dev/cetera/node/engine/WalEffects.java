@@ -12,13 +12,15 @@ final class WalEffects implements WalWriter.Effects {
     private final Loops loops;
     private volatile Wal.SnapshotMark newest;
 
-    /// @param newest the snapshot that the log goes on from
+    /// Creates the effects.
+    ///
+    /// @param newest the snapshot from which the WAL was replayed
     WalEffects(Loops loops, Wal.SnapshotMark newest) {
         this.loops = loops;
         this.newest = newest;
     }
 
-    /// The newest snapshot that the log has a record of: a restart begins there. Any thread may ask.
+    /// Returns the newest snapshot that the WAL records, where a restart would begin. Callable from any thread.
     Wal.SnapshotMark newestSnapshot() {
         return newest;
     }

@@ -14,7 +14,9 @@ final class ExpiredRenewals {
 
     private final Map<Long, List<Waiter>> byLease = new HashMap<>();
 
-    /// @param again asks for the renewal once more; also run when the time is over
+    /// Holds a renewal until its lease is revoked.
+    ///
+    /// @param again retries the renewal; also runs when the deadline passes
     synchronized void await(long lease, Runnable again, long deadlineNanos) {
         byLease.computeIfAbsent(lease, _ -> new ArrayList<>()).add(new Waiter(again, deadlineNanos));
     }
@@ -40,7 +42,7 @@ final class ExpiredRenewals {
         late.forEach(one -> one.again().run());
     }
 
-    /// Lets all go on: this member no longer counts down, or stops.
+    /// Releases all waiters, because this member is no longer the primary or is stopping.
     void releaseAll() {
         List<Long> leases;
         synchronized (this) {

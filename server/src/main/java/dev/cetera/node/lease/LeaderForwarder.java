@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 ///
 /// Guarded by its own lock; callbacks and peer requests run outside it.
 public final class LeaderForwarder {
-    /// Beyond it new ones are refused.
+    /// The maximum number of pending requests. Further ones are rejected.
     private static final int MAX_OPEN = 65_536;
 
     private final long memberId;
@@ -28,7 +28,7 @@ public final class LeaderForwarder {
     private final Supplier<Status> status;
     private final Supplier<Membership> members;
 
-    // ---- guarded by this ----
+    // Guarded by this
     private final Set<PendingRequest<?>> open = new LinkedHashSet<>();
     private boolean stopping;
 
@@ -43,8 +43,7 @@ public final class LeaderForwarder {
 
     private static final class PendingRequest<T> {
         final Request<T> asked;
-        /// The member that was asked last and has not answered; 0 for none. Guarded by the lock of
-        /// [LeaderForwarder].
+        /// The member whose response is outstanding, or 0 for none. Guarded by the lock of [LeaderForwarder].
         long askedMember;
 
         PendingRequest(Request<T> request) {
@@ -52,7 +51,9 @@ public final class LeaderForwarder {
         }
     }
 
-    /// @param answersHere whether this member, leading, is ready to answer
+    /// Creates a forwarder.
+    ///
+    /// @param answersHere returns whether this member, as the leader, is ready to serve requests
     public LeaderForwarder(
             long memberId, BooleanSupplier answersHere, Supplier<Status> status, Supplier<Membership> members) {
         this.memberId = memberId;
@@ -106,7 +107,7 @@ public final class LeaderForwarder {
         return true;
     }
 
-    /// Not at once: whoever refuses would be asked without a pause.
+    /// Marks a failed request for a retry on the next tick. An immediate retry would spin against a failing peer.
     private synchronized void again(PendingRequest<?> pendingRequest, long leader) {
         if (pendingRequest.askedMember == leader) {
             pendingRequest.askedMember = 0;
@@ -117,7 +118,7 @@ public final class LeaderForwarder {
         return open.remove(pendingRequest);
     }
 
-    /// Every tick: asks again what found nobody, no answer, or somebody who leads no more.
+    /// Retries the requests that found no leader, failed, or were sent to a former leader. Called on every tick.
     public void tick() {
         waitingFor(status.get().leader()).forEach(this::put);
     }
@@ -132,7 +133,7 @@ public final class LeaderForwarder {
         return waiting;
     }
 
-    /// Gives up on those whose time is over.
+    /// Fails the requests whose deadline has passed.
     public void expire(long nowNanos) {
         var late = new ArrayList<PendingRequest<?>>();
         synchronized (this) {
@@ -143,7 +144,7 @@ public final class LeaderForwarder {
         late.forEach(pendingRequest -> pendingRequest.asked.answer().refused(why));
     }
 
-    /// Refuses all, and all that come later.
+    /// Fails all pending and future requests with `STOPPED`.
     public void close() {
         List<PendingRequest<?>> rest;
         synchronized (this) {

@@ -19,12 +19,13 @@ import java.util.function.Supplier;
 /// granted one.
 ///
 /// Invariant: a renewal is acknowledged only after every checkpoint computed before it has been cleared in the log.
-/// Otherwise the next leader would end the lease early. Checkpoints of other leaders are cleared too, also while this
-/// member proposes none. All entries are bound to the term of the countdown, like those of [LeaseExpiry].
+/// Otherwise the next leader would expire the lease early. Checkpoints of other leaders are cleared too, even if this
+/// member proposes none. Like those of [LeaseExpiry], all entries are bound to the term in which this member became the
+/// primary.
 ///
 /// Thread-safe. Entries are computed and queued under this object's lock, so that the log has them in that order.
 public final class LeaseCheckpointer {
-    /// As in etcd.
+    /// The maximum number of checkpoints in one entry, as in etcd.
     private static final int MAX_PER_ENTRY = 1_000;
 
     /// A term that no member leads.
@@ -40,6 +41,8 @@ public final class LeaseCheckpointer {
     @GuardedBy("this")
     private long lastRoundNanos;
 
+    /// Creates a checkpointer.
+    ///
     /// @param enabled whether to propose checkpoints periodically
     public LeaseCheckpointer(Lessor lessor, Proposer proposer, Supplier<Membership> members, boolean enabled) {
         this.lessor = lessor;
@@ -48,19 +51,18 @@ public final class LeaseCheckpointer {
         this.enabled = enabled;
     }
 
-    /// This member has begun to count down as the leader of a term.
+    /// Records that this member has become the lease primary in a new term.
     public synchronized void promoted(long newTerm, long nowNanos) {
         term = newTerm;
         lastRoundNanos = nowNanos;
     }
 
-    /// The term in which this member last began to count down.
+    /// Returns the term in which this member last became the lease primary.
     long term() {
         return term;
     }
 
-    /// Proposes a round of checkpoints if one is due. A round that is lost is not repeated; the leases only live
-    /// longer.
+    /// Proposes a round of checkpoints if one is due. A lost round is not retried; at worst the leases expire later.
     public synchronized void check(long nowNanos) {
         if (!enabled || !isSupported() || nowNanos - lastRoundNanos < lessor.checkpointIntervalNanos()) {
             return;
@@ -72,10 +74,10 @@ public final class LeaseCheckpointer {
         }
     }
 
-    /// Completes a renewal once the lease has no older checkpoint. Must be called after the countdown was restarted.
+    /// Completes a renewal once the lease has no older checkpoint. Must be called after the lease's TTL was reset.
     ///
-    /// @param inTerm the value of [#term] before the countdown was restarted
-    /// @param renewal fails with `NOT_LEADER` if this member no longer counts down in that term
+    /// @param inTerm the value of [#term] before the TTL was reset
+    /// @param renewal fails with `NOT_LEADER` if this member is no longer the primary of that term
     void clear(long lease, long inTerm, long ttlSeconds, Callback<Long> renewal) {
         if (!isSupported() || !lessor.isCheckpointed(lease)) {
             renewal.done(ttlSeconds);

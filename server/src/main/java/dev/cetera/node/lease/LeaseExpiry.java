@@ -27,10 +27,11 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Thread-safe: uses atomics and a concurrent set.
 public final class LeaseExpiry {
-    /// Revocations of ended leases on their way at once.
+    /// The maximum number of revocations in flight.
     private static final int MAX_REVOKING = 1_000;
 
-    /// Between two lines about revocations that failed: while this member is behind all of them do, at each check.
+    /// The minimum interval between log messages about failed revocations. While this member is behind, every
+    /// revocation fails on every check.
     private static final long FAILURES_APART_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -42,10 +43,10 @@ public final class LeaseExpiry {
     private final NodeMetrics nodeMetrics;
     private final AtomicLong nextFailureNanos;
 
-    /// Ended leases whose revocation is on its way.
+    /// Expired leases whose revocation is in flight.
     private final Set<Long> revoking = ConcurrentHashMap.newKeySet();
 
-    /// In which this member counts down; 0 when it does not.
+    /// The term in which this member is the lease primary, or 0 if it is not.
     private volatile long term;
 
     public LeaseExpiry(Lessor lessor, Alarms alarms, Proposer proposer, TimeSource time, NodeMetrics nodeMetrics) {
@@ -57,23 +58,23 @@ public final class LeaseExpiry {
         this.nextFailureNanos = new AtomicLong(time.nanos());
     }
 
-    /// This member has become the leader of a term, and counts down from now on.
+    /// Records that this member has become the lease primary in a new term.
     public void promoted(long newTerm) {
         term = newTerm;
     }
 
-    /// This member has stopped counting down.
+    /// Records that this member is no longer the lease primary.
     public void demoted() {
         term = 0;
     }
 
     public void revokeEnded(long nowNanos) {
         long current = term;
-        // Under the alarm every revocation is refused, but only when it has gone through the log.
+        // Under the CORRUPT alarm every revocation would be replicated and then rejected at apply time.
         if (current == 0 || alarms.raised(AlarmType.CORRUPT)) {
             return;
         }
-        // Those on their way are named again, and come first but for leases that were held.
+        // Leases whose revocation is in flight are returned again, and come first except for leases that were held.
         int most = Math.min(Lessor.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
         for (long lease : lessor.endAt(nowNanos, most)) {
             if (revoking.size() < MAX_REVOKING && revoking.add(lease)) {
@@ -89,7 +90,7 @@ public final class LeaseExpiry {
             @Override
             public void done(Outcome<? extends Message> outcome) {
                 if (outcome instanceof Outcome.Refused<? extends Message>(var why) && why != Refusal.LEASE_NOT_FOUND) {
-                    // Access control was turned on meanwhile, and the next check proposes it on root's account.
+                    // Authentication was enabled in the meantime. The next check proposes the revocation as root.
                     refused(why);
                     return;
                 }

@@ -28,7 +28,9 @@ public final class LeaseRenewer {
     private final ExpiredRenewals waiting = new ExpiredRenewals();
     private volatile boolean stopping;
 
-    /// @param linearize answers once everything is applied that was acknowledged before
+    /// Creates a renewer.
+    ///
+    /// @param linearize completes once every previously acknowledged write is applied
     public LeaseRenewer(
             Lessor lessor,
             LeaseCheckpointer checkpointer,
@@ -44,29 +46,30 @@ public final class LeaseRenewer {
         this.linearize = linearize;
     }
 
-    /// Starts the countdown of a lease again, once it is known that this member led when it was asked; the lease
-    /// does not end meanwhile. One that had ended by then, and whose revocation is on its way, is only answered
-    /// for when it is gone.
+    /// Resets a lease's TTL after confirming that this member was the leader at the time of the request. The lease
+    /// cannot expire during the confirmation. If it had already expired, the call completes after the revocation.
     ///
-    /// @param callback the seconds until it ends; 0 for a lease that there is not; refused with `NOT_LEADER`
-    ///               where somebody else counts
+    /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
+    ///     `NOT_LEADER` if this member is not the primary
     public void renew(long lease, Callback<Long> callback) {
         renew(lease, callback, time.nanos() + timeoutNanos);
     }
 
-    /// @param deadlineNanos by [TimeSource#nanos]; then it is refused with `TIMED_OUT`
+    /// Renews a lease with an explicit deadline.
+    ///
+    /// @param deadlineNanos the [TimeSource#nanos] time at which the call fails with `TIMED_OUT`
     void renew(long lease, Callback<Long> callback, long deadlineNanos) {
-        // What follows may take longer than the lease has left.
+        // Keep the lease from expiring: the leadership check may take longer than its remaining TTL.
         if (!lessor.hold(lease, time.nanos(), deadlineNanos)) {
             callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
             return;
         }
-        // A leader that leads no more and doesn't know it yet would renew what its successor has revoked, and one that
-        // lags behind its own log may just not have that lease yet: a client that hears "gone" gives it up.
+        // A deposed leader could renew a lease that its successor has revoked. A leader that is behind on applying may
+        // not have the lease yet, and its client would abandon a lease reported as not found.
         var leadershipCheck = new LeadershipCheck(lease, callback, deadlineNanos);
         proofs.add(leadershipCheck);
         linearize.accept(leadershipCheck);
-        // Somebody else may have come to count between the question and the waiting.
+        // This member may have been demoted before the check was registered.
         if (!lessor.isPrimary()) {
             leadershipCheck.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
         }
@@ -118,7 +121,7 @@ public final class LeaseRenewer {
                     callback.refused(Refusal.TIMED_OUT);
                 } else {
                     waiting.await(lease, () -> renew(lease, callback, deadlineNanos), deadlineNanos);
-                    // What this one waits for may have come between the question and the waiting.
+                    // The revocation, demotion or shutdown may have happened before the waiter was registered.
                     if (stopping || !lessor.isPrimary() || !lessor.exists(lease)) {
                         waiting.revoked(lease);
                     }
@@ -131,9 +134,9 @@ public final class LeaseRenewer {
         waiting.revoked(lease);
     }
 
-    /// This member has stopped counting down.
+    /// Fails or retries the pending renewals, because this member is no longer the primary.
     public void demoted() {
-        // In the order in which they came, whatever that of the set is.
+        // Fail them in arrival order, independent of the set's iteration order.
         proofs.stream()
                 .sorted(Comparator.comparingLong(leadershipCheck -> leadershipCheck.number))
                 .toList()

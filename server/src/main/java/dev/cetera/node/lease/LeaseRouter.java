@@ -37,9 +37,9 @@ public final class LeaseRouter {
         this.timeoutNanos = config.requestTimeoutNanos();
     }
 
-    /// Starts the countdown of a lease again, wherever it is counted.
+    /// Renews a lease locally or on the leader.
     ///
-    /// @param callback the seconds until it ends; 0 for a lease that there is not
+    /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist
     public void renew(long lease, Callback<Long> callback) {
         renew(lease, callback, time.nanos() + timeoutNanos);
     }
@@ -68,7 +68,7 @@ public final class LeaseRouter {
         here.renew(lease, counted, deadlineNanos);
     }
 
-    /// What is left of a lease, by the leader's clock.
+    /// Reports a lease's remaining TTL by the leader's clock.
     public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         if (lessor.isPrimary()) {
             callback.done(timeToLiveHere(request));
@@ -81,7 +81,7 @@ public final class LeaseRouter {
         }
     }
 
-    /// What this member knows of a lease: without an end where it does not count.
+    /// Returns this member's local view of a lease. The remaining TTL is unbounded unless this member is the primary.
     public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
         long now = time.nanos();
         var left = request.getKeys()

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Rejects requests that must not be proposed at a cluster version. An entry must mean the same to every member: an
 /// older one would ignore the parts that it does not know and diverge, or crash at every start. Immutable.
 ///
-/// @param version the cluster version, or what stands for it while it is undecided
+/// @param version the cluster version, or its substitute while it is undecided
 public record Capabilities(@Nullable Version version) {
-    /// Why a request must not be proposed; null if it may.
+    /// Returns why a request must not be proposed, or null if it is allowed.
     @Nullable
     Refusal refuses(InternalRaftRequest.Builder request) {
         if (request.hasTxn() && !Feature.NESTED_TXN.in(version) && isBeyond32(request.getTxn())) {
@@ -30,12 +30,12 @@ public record Capabilities(@Nullable Version version) {
         return null;
     }
 
-    /// Why a change of the membership that is about a learner must not be proposed; null if it may.
+    /// Returns why a membership change that involves a learner must not be proposed, or null if it is allowed.
     public @Nullable Refusal refusesLearners() {
         return Feature.LEARNERS.in(version) ? null : Refusal.LEARNERS_NEED_NEWER_CLUSTER;
     }
 
-    /// Whether members of 3.2 would take a transaction for another one.
+    /// Returns whether a transaction uses features that etcd 3.2 members would misinterpret.
     private static boolean isBeyond32(TxnRequest txn) {
         for (var compare : txn.getCompareList()) {
             if (!compare.getRangeEnd().isEmpty() || compare.getTarget() == Compare.CompareTarget.LEASE) {
@@ -46,7 +46,7 @@ public record Capabilities(@Nullable Version version) {
                 || txn.getFailureList().stream().anyMatch(op -> op.hasRequestTxn());
     }
 
-    /// Members of 3.2 would go on writing, and the others not.
+    /// Returns whether a request raises the CORRUPT alarm. etcd 3.2 members would ignore it and keep applying writes.
     private static boolean raisesCorrupt(AlarmRequest alarm) {
         return alarm.getAction() == AlarmRequest.AlarmAction.ACTIVATE && alarm.getAlarm() == AlarmType.CORRUPT;
     }

@@ -5,11 +5,11 @@ import dev.cetera.cluster.MembershipRefusal;
 
 /// The outcome of a membership change after this member has applied it.
 public sealed interface ConfChangeResult {
-    /// It took place.
+    /// The change took effect.
     ///
-    /// @param now the members after it
+    /// @param now the membership after the change
     record Done(Membership now) implements ConfChangeResult {}
 
-    /// All members refused it, and nothing has changed.
+    /// Every member rejected the change, and the membership is unchanged.
     record Refused(MembershipRefusal why) implements ConfChangeResult {}
 }

@@ -17,7 +17,9 @@ final class DeferredProposals<T> {
     private final ArrayDeque<Deferred<T>> waiting = new ArrayDeque<>();
     private final Consumer<T> expired;
 
-    /// @param expired told of a proposal whose time is over, and which will never be proposed
+    /// Creates an empty queue.
+    ///
+    /// @param expired receives each proposal that times out and will never be proposed
     DeferredProposals(Consumer<T> expired) {
         this.expired = expired;
     }
@@ -30,7 +32,7 @@ final class DeferredProposals<T> {
         return waiting.isEmpty();
     }
 
-    /// Passes on what has waited, as long as it is taken.
+    /// Passes queued proposals to `to`, in order, for as long as `taken` returns true.
     void passOn(long nowNanos, BooleanSupplier taken, Consumer<T> to) {
         while (!waiting.isEmpty() && taken.getAsBoolean()) {
             var first = waiting.remove();
@@ -42,7 +44,7 @@ final class DeferredProposals<T> {
         }
     }
 
-    /// Drops those whose time is over.
+    /// Drops the proposals whose deadline has passed.
     void expire(long nowNanos) {
         while (!waiting.isEmpty() && nowNanos - waiting.element().deadlineNanos() >= 0) {
             expired.accept(waiting.remove().proposal());

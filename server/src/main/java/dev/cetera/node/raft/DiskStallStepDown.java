@@ -15,11 +15,11 @@ import java.util.function.Supplier;
 public final class DiskStallStepDown {
     private static final long PATIENCE_WHEN_FULL_NANOS = 2_000_000_000L;
 
-    /// A commit that is only slow must have the time to end.
+    /// The stall timeout when the disk is not full. Long enough for a slow commit to finish.
     private static final long PATIENCE_NANOS = 60_000_000_000L;
 
-    /// Between two attempts. At the end of each election timeout the others count as silent for a moment; with a
-    /// whole number of timeouts, every attempt could come just then.
+    /// The interval between step-down attempts. Peers briefly count as inactive at the end of each election
+    /// timeout, so with a whole multiple of that timeout every attempt could hit that moment.
     private static final long APART_NANOS = 2_500_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -30,22 +30,24 @@ public final class DiskStallStepDown {
     private final LongSupplier committedIndex;
     private final Runnable stepAside;
 
-    /// Up to where the file was written at the last check.
+    /// The backend's committed index at the last check.
     private long reached;
 
-    /// When the file had last taken something, or not too much waited for it.
+    /// The last time at which the backend made progress or was not behind.
     private long sinceNanos;
 
-    /// When the last attempt was made.
+    /// The time of the last step-down attempt.
     private long triedNanos;
 
-    /// Whether the attempts since then have been told of.
+    /// Whether the current stall has been logged.
     private boolean told;
 
-    /// @param isBehind       whether requests are refused because too much waits for the backend file
-    /// @param isFull         whether the disk has no room for it
-    /// @param committedIndex up to where it is written
-    /// @param stepAside      hands leadership on if others can go on without this member
+    /// Creates the check.
+    ///
+    /// @param isBehind returns whether requests are rejected because too many changes await a backend commit
+    /// @param isFull returns whether the disk is full
+    /// @param committedIndex returns the last index committed to the backend
+    /// @param stepAside transfers leadership if the other members have a quorum without this one
     public DiskStallStepDown(
             Supplier<Status> status,
             BooleanSupplier isBehind,

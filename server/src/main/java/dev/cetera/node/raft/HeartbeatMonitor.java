@@ -23,7 +23,7 @@ final class HeartbeatMonitor {
         this.nodeMetrics = nodeMetrics;
     }
 
-    /// Leadership begins or ends: what was before does not count.
+    /// Discards the recorded send times. Called when leadership begins or ends.
     void reset() {
         lastNanos.clear();
     }

@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: uses atomics and a set with its own lock.
 public final class InboundMessageFilter {
-    /// As many as etcd takes of each kind.
+    /// The queue limit for each kind of message, as in etcd.
     static final int MAX_PROPOSALS = 4_096;
 
     static final int MAX_OTHERS = 4_096;
 
-    /// Counted for every entry beside its data.
+    /// The overhead counted for each entry in addition to its data.
     private static final int ENTRY_BYTES = 64;
 
-    /// Whose refusal is remembered, to be told once; an id comes from the message and could be anything.
+    /// The number of rejection reasons remembered, so that each is logged once. Bounded because a reason contains a
+    /// member ID from the message, which can be arbitrary.
     private static final int MAX_TOLD = 128;
 
     private static final Log LOG = Log.of("rafthttp");
@@ -44,19 +45,21 @@ public final class InboundMessageFilter {
     private final AtomicLong proposalBytes = new AtomicLong();
     private final AtomicLong otherBytes = new AtomicLong();
 
-    /// Bytes of entries that were handed to the disk and are not on it.
+    /// The size of the entries that are queued for the WAL but not yet durable.
     private final AtomicLong unwritten = new AtomicLong();
 
-    /// Bytes of committed entries that were handed out and are not applied.
+    /// The size of the committed entries that are queued for the applier but not yet applied.
     private final AtomicLong unapplied = new AtomicLong();
 
     private final AtomicLong refused = new AtomicLong();
     private final Deduplicator told = new Deduplicator(MAX_TOLD);
 
-    /// @param mostOtherBytes  see [NodeLimits#arrivingBytes]
-    /// @param mostUnwritten   see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
-    /// @param mostUnapplied   bytes of committed entries, beyond which no more are taken from the leader
-    /// @param backendIsBehind whether more waits for the backend file than
+    /// Creates a filter.
+    ///
+    /// @param mostOtherBytes see [NodeLimits#arrivingBytes]
+    /// @param mostUnwritten see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
+    /// @param mostUnapplied the size of unapplied entries above which appends from the leader are dropped
+    /// @param backendIsBehind returns whether the pending backend changes exceed
     ///     [dev.cetera.node.spi.LogLimits#pendingBytes]
     public InboundMessageFilter(
             long memberId,
@@ -73,7 +76,7 @@ public final class InboundMessageFilter {
         this.backendIsBehind = backendIsBehind;
     }
 
-    /// True when the message may go to the raft loop, which must [#release] it when it is done with it.
+    /// Returns true if the message may be passed to the raft loop, which must [#release] it after processing it.
     public boolean admit(Message message) {
         var complaint = complaint(message);
         if (complaint != null) {
@@ -95,7 +98,7 @@ public final class InboundMessageFilter {
         var count = counter(message);
         int most = proposes ? MAX_PROPOSALS : MAX_OTHERS;
         var bytes = byteCounter(message);
-        // A leader that sends faster than its messages are worked off sends again, and nobody proposes again.
+        // Proposals have a separate limit: a leader resends dropped messages, but a dropped proposal is never retried.
         long mostBytes = proposes ? NodeLimits.MAX_INBOUND_BYTES : mostOtherBytes;
         long size = bytes(message);
         if (count.incrementAndGet() > most) {
@@ -110,7 +113,8 @@ public final class InboundMessageFilter {
         return true;
     }
 
-    /// Without the first entry of its term a new leader could commit nothing, and so nobody could read.
+    /// Returns whether an append carries the first entry of a term. Without that entry a new leader cannot commit,
+    /// and linearizable reads block.
     private static boolean beginsTerm(Message message) {
         return message instanceof Message.Append append
                 && append.entries().getLast().term() != append.prevTerm();
@@ -121,29 +125,29 @@ public final class InboundMessageFilter {
         counter(message).decrementAndGet();
     }
 
-    /// These entries are handed to the disk.
+    /// Records that entries were queued for the WAL.
     void writing(List<Entry> entries) {
         unwritten.addAndGet(bytes(entries));
     }
 
-    /// They are on it.
+    /// Records that entries are durable.
     void written(List<Entry> entries) {
         unwritten.addAndGet(-bytes(entries));
     }
 
-    /// These entries are committed, and handed out to be applied.
+    /// Records that committed entries were queued for the applier.
     void applying(List<Entry> entries) {
         unapplied.addAndGet(bytes(entries));
     }
 
-    /// They are applied.
+    /// Records that entries were applied.
     void applied(List<Entry> entries) {
         unapplied.addAndGet(-bytes(entries));
     }
 
-    /// A message made no sense here: it is counted, and told once.
+    /// Counts an invalid message and logs the first of each kind.
     ///
-    /// @param kind what is told of only once
+    /// @param kind the deduplication key
     void refused(String kind, String complaint) {
         refused.incrementAndGet();
         if (told.first(kind)) {
@@ -151,12 +155,12 @@ public final class InboundMessageFilter {
         }
     }
 
-    /// Messages that made no sense here, since the start.
+    /// Returns the number of invalid messages since startup.
     long refused() {
         return refused.get();
     }
 
-    /// Messages that were admitted and not released.
+    /// Returns the number of messages that were admitted and not yet released.
     public int messages() {
         return proposals.get() + others.get();
     }
@@ -165,12 +169,12 @@ public final class InboundMessageFilter {
         return proposalBytes.get() + otherBytes.get();
     }
 
-    /// Of entries that are not on the disk yet.
+    /// Returns the size of the entries that are not yet durable.
     public long unwrittenBytes() {
         return unwritten.get();
     }
 
-    /// Of committed entries that are not applied yet.
+    /// Returns the size of the committed entries that are not yet applied.
     public long unappliedBytes() {
         return unapplied.get();
     }

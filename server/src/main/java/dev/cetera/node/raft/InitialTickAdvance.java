@@ -11,10 +11,11 @@ import dev.cetera.node.spi.MemberConfig;
 ///
 /// Confined to the ticking thread.
 public final class InitialTickAdvance {
-    /// For how long the others are looked for.
+    /// How long after startup ticks may be adjusted while waiting for peers to connect.
     private static final long LOOK_NANOS = 5_000_000_000L;
 
-    /// Beyond this many others are connected it can be told that nobody leads.
+    /// Ticks are fast-forwarded only with more connected peers than this; only then does silence imply that there
+    /// is no leader.
     private static final int OTHERS = 1;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -36,10 +37,10 @@ public final class InitialTickAdvance {
         }
     }
 
-    /// How many ticks of silence the next one counts for: mostly 1.
+    /// Returns the number of election ticks that the next tick counts as, usually 1.
     ///
-    /// @param others      other members that are known
-    /// @param activePeers those of them whose heartbeats can arrive
+    /// @param others the number of other known members
+    /// @param activePeers the number of those whose heartbeats can reach this member
     public int ticks(long nowNanos, long others, long activePeers) {
         done = done || nowNanos - untilNanos >= 0;
         found = found || activePeers > 0;
@@ -59,12 +60,12 @@ public final class InitialTickAdvance {
         return 1 + skipped;
     }
 
-    /// Whether [#ticks] can still be anything but 1.
+    /// Returns whether [#ticks] can still return a value other than 1.
     public boolean isOpen() {
         return !done;
     }
 
-    /// A member without others has nobody to wait for at all.
+    /// Logs that a single-member cluster skips the election timeout.
     static void tellAlone(long memberId, int electionTicks) {
         LOG.info(MemberId.text(memberId) + " as single-node; fast-forwarding " + (electionTicks - 1)
                 + " ticks (election ticks " + electionTicks + ")");

@@ -30,7 +30,7 @@ public final class LeaderTransfers {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /// False when it was refused, because the member stops.
+    /// Registers a waiter. Returns false and fails the callback if the member is stopping.
     public boolean begin(long from, long target, Callback<Long> callback) {
         long now = time.nanos();
         synchronized (this) {
@@ -45,7 +45,7 @@ public final class LeaderTransfers {
         return false;
     }
 
-    /// The leader may be another one than before.
+    /// Completes the transfers whose target is now the leader.
     public void changed(Status now) {
         for (var done : take(one -> one.target == now.leader())) {
             long took = time.nanos() - done.startedNanos;

@@ -25,14 +25,14 @@ import java.util.function.LongSupplier;
 ///
 /// Guarded by its own lock; callbacks run outside it, on the `reading` executor.
 public final class LinearizableReads {
-    /// As [PendingProposals#MAX_WAITING].
+    /// The maximum number of waiting reads; see [PendingProposals#MAX_WAITING].
     static final int MAX_WAITING = 65_536;
 
-    /// Rounds under way at once: enough to keep the way to the leader busy, few enough that readers share
-    /// them.
+    /// The maximum number of rounds in flight: enough to pipeline requests to the leader, and few enough that reads
+    /// are batched.
     static final int MAX_ROUNDS = 8;
 
-    /// After which a round is asked for again: questions get lost with a message or a leader.
+    /// The retry interval of a ReadIndex request, which can be lost with a message or in a leader change.
     static final long ASK_AGAIN_NANOS = 500_000_000;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -55,7 +55,7 @@ public final class LinearizableReads {
     private final NodeMetrics nodeMetrics;
     private List<Waiter> arrived = new ArrayList<>();
 
-    /// In the order of their first question.
+    /// The rounds in flight, in the order of their first request.
     private final ArrayDeque<Round> asked = new ArrayDeque<>();
 
     private final Map<Long, Round> byId = new HashMap<>();
@@ -64,14 +64,16 @@ public final class LinearizableReads {
     private int count;
     private boolean closed;
 
-    /// @param reading runs the answers
+    /// Creates the tracker.
+    ///
+    /// @param reading runs the callbacks
     public LinearizableReads(Executor reading, NodeMetrics nodeMetrics) {
         this.reading = reading;
         this.nodeMetrics = nodeMetrics;
     }
 
-    /// Takes a reader in. True when it is the first of a new round: then the caller must see to it that [#ask]
-    /// is called.
+    /// Registers a read. Returns true if it is the first of a new round, in which case the caller must arrange for
+    /// [#ask] to be called.
     public boolean await(Callback<Long> callback, long deadlineNanos) {
         Refusal why;
         synchronized (this) {
@@ -86,11 +88,10 @@ public final class LinearizableReads {
         return false;
     }
 
-    /// Begins a round for those that have arrived, if one may begin, and repeats what has been without an
-    /// answer for too long.
+    /// Retries overdue rounds, and starts a round for newly arrived reads if the limit allows.
     ///
-    /// @param ids gives the questions' numbers
-    /// @param ask puts a question to raft
+    /// @param ids generates request IDs
+    /// @param ask sends a ReadIndex request to raft
     synchronized void ask(long nowNanos, LongSupplier ids, LongConsumer ask) {
         for (var round : asked) {
             if (nowNanos - round.askedNanos >= ASK_AGAIN_NANOS) {
@@ -113,8 +114,8 @@ public final class LinearizableReads {
         ask.accept(id);
     }
 
-    /// A member has come to lead, and what its predecessor has not answered is due again. A late answer of that one
-    /// will do, too: a quorum has confirmed that it still led when it was asked.
+    /// Makes all rounds in flight due for a retry after a leader change. A late response from the old leader is
+    /// still valid, because a quorum confirmed its leadership after the request.
     synchronized void newLeader() {
         if (!asked.isEmpty()) {
             nodeMetrics.readIndexFailed();
@@ -127,7 +128,8 @@ public final class LinearizableReads {
         round.ids.forEach(byId::remove);
     }
 
-    /// Raft's answer: the reads of that round, and of those before, see enough once `index` is applied.
+    /// Handles a ReadIndex response. The reads of that round and all earlier rounds may proceed once `index` is
+    /// applied.
     void confirm(long requestId, long index) {
         List<Confirmed> free;
         synchronized (this) {
@@ -148,7 +150,7 @@ public final class LinearizableReads {
         free.forEach(this::answer);
     }
 
-    /// Lets those go on whose index is applied.
+    /// Completes the reads whose index is applied.
     public void applied(long index) {
         List<Confirmed> free;
         synchronized (this) {
@@ -181,7 +183,7 @@ public final class LinearizableReads {
         }
     }
 
-    /// Its readers count until here, for `reading` holds any number of them.
+    /// Removes a round's reads from the count. They count until now, because the queue of `reading` is unbounded.
     private synchronized void leave(Confirmed round) {
         count -= round.readers().size();
     }
@@ -190,12 +192,12 @@ public final class LinearizableReads {
         readers.forEach(one -> one.answer().refused(why));
     }
 
-    /// Readers that are neither answered nor refused.
+    /// Returns the number of pending reads.
     public synchronized int waiting() {
         return count;
     }
 
-    /// Gives up on those whose time is over.
+    /// Fails the reads whose deadline has passed.
     public void expire(long nowNanos) {
         var late = new ArrayList<Waiter>();
         boolean unanswered;
@@ -223,7 +225,7 @@ public final class LinearizableReads {
         from.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && into.add(one));
     }
 
-    /// Refuses all that wait, and all that come later.
+    /// Fails all pending and future reads with `STOPPED`.
     public void close() {
         var all = new ArrayList<Waiter>();
         synchronized (this) {

@@ -28,7 +28,9 @@ final class LostLogDetector {
         ticksSinceFirst++;
     }
 
-    /// @param error why raft rejected the message; null if it did not
+    /// Records the result of stepping a message.
+    ///
+    /// @param error why raft rejected the message, or null if it did not
     void stepped(Message message, @Nullable StepError error) {
         if (!(message instanceof Message.Heartbeat heartbeat)) {
             return;
@@ -45,7 +47,9 @@ final class LostLogDetector {
         }
     }
 
-    /// @throws IOException if the log was lost
+    /// Throws if the loss is confirmed.
+    ///
+    /// @throws IOException if the raft log was lost
     void check(Raft raft) throws IOException {
         if (confirmation != null) {
             throw new StartException("this member's raft log was lost or truncated: it ends at index "

@@ -16,6 +16,8 @@ final class LostProposalDetector {
 
     private long reportedTerm;
 
+    /// Advances the detector by one tick.
+    ///
     /// @param abandonBefore called once with each term that was already applied at the previous tick
     void tick(Raft raft, LongConsumer abandonBefore) {
         if (appliedTerm > reportedTerm) {

@@ -13,7 +13,8 @@ import java.util.function.Supplier;
 ///
 /// Guarded by its own lock; listeners run outside it. [#tick] is confined to the ticking thread.
 public final class NoLeaderNotifier {
-    /// In election timeouts, as in etcd: to begin anew costs clients more than to wait for a short election.
+    /// The number of election timeouts to wait, as in etcd. Reconnecting costs clients more than waiting out a
+    /// short election.
     private static final int PATIENCE = 3;
 
     private final Supplier<Status> status;
@@ -22,7 +23,7 @@ public final class NoLeaderNotifier {
     @GuardedBy("this")
     private final Set<Runnable> waiting = new LinkedHashSet<>();
 
-    /// When somebody was last known to lead.
+    /// The last time at which a leader was known.
     private long ledNanos;
 
     public NoLeaderNotifier(MemberConfig config, Supplier<Status> status, long nowNanos) {
@@ -39,7 +40,7 @@ public final class NoLeaderNotifier {
         waiting.remove(then);
     }
 
-    /// Those who have asked, and neither were told nor have had themselves forgotten.
+    /// Returns the number of registered listeners.
     public synchronized int waiting() {
         return waiting.size();
     }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <T> the result type
 public final class PendingProposals<T> {
-    /// More than any honest number of concurrent clients; beyond it, new ones are told so instead of filling
-    /// the memory.
+    /// The maximum number of waiters, above any legitimate client concurrency. Further requests are rejected to
+    /// bound memory.
     static final int MAX_WAITING = 65_536;
 
-    /// Of all proposals that wait, which matters when there is no leader to take them. One of any size fits
-    /// when nothing else waits.
+    /// The maximum total size of waiting proposals, which matters when there is no leader. A single proposal of any
+    /// size is admitted when no other is waiting.
     static final long MAX_WAITING_BYTES =
             Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 4);
 
@@ -37,13 +37,13 @@ public final class PendingProposals<T> {
     }
 
     private final ConcurrentHashMap<Long, Waiter<T>> waiting = new ConcurrentHashMap<>();
-    /// In order, so that they are refused in order.
+    /// The held waiters, in insertion order so that they fail in that order.
     private final Set<Waiter<T>> held = Collections.synchronizedSet(new LinkedHashSet<>());
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
     private volatile boolean closed;
 
-    /// Takes a waiter in. Returns why it can't be taken, null when it is.
+    /// Registers a waiter. Returns null on success, and the reason for the rejection otherwise.
     @Nullable
     Refusal register(long id, Waiter<T> one) {
         count.incrementAndGet();
@@ -53,7 +53,7 @@ public final class PendingProposals<T> {
             return Refusal.TOO_MANY_REQUESTS;
         }
         waiting.put(id, one);
-        // Registered before looking: a close that this misses finds the waiter.
+        // Register before checking, so that a concurrent close is either seen here or finds the waiter.
         return closed && take(id) != null ? Refusal.STOPPED : null;
     }
 
@@ -70,8 +70,8 @@ public final class PendingProposals<T> {
         bytes.addAndGet(-one.bytes());
     }
 
-    /// The waiter of a request, which is the caller's to answer now; null for other members' requests and
-    /// those given up.
+    /// Removes and returns a request's callback, which the caller must complete. Returns null if the request came
+    /// from another member or has timed out.
     public @Nullable Callback<T> take(long id) {
         var found = waiting.remove(id);
         if (found == null) {
@@ -88,8 +88,8 @@ public final class PendingProposals<T> {
         }
     }
 
-    /// Takes a waiter whose request is applied but whose answer waits for more; from now on no deadline holds
-    /// for it. The number is free again: an entry of an earlier life of this member may carry the same one.
+    /// Holds the waiter of a request that is applied but whose response is delayed; its deadline no longer applies.
+    /// The request ID is unregistered, because an entry from an earlier run of this member may carry the same one.
     public @Nullable Waiter<T> hold(long id) {
         var found = waiting.remove(id);
         if (found == null) {
@@ -102,7 +102,7 @@ public final class PendingProposals<T> {
         return found;
     }
 
-    /// Answers a waiter that was held.
+    /// Completes a held waiter.
     public void release(Waiter<T> one, T outcome) {
         if (held.remove(one)) {
             forget(one);
@@ -117,9 +117,9 @@ public final class PendingProposals<T> {
         }
     }
 
-    /// Gives up on those whose time is over. Their requests may still be applied later.
+    /// Fails the waiters whose deadline has passed. Their requests may still be applied later.
     ///
-    /// @param why for a request by the moment of its start, as [dev.cetera.loop.TimeSource#nanos]
+    /// @param why returns the error for a request, given its start in [dev.cetera.loop.TimeSource#nanos] time
     void expire(long nowNanos, LongFunction<Refusal> why) {
         waiting.forEach((id, one) -> {
             if (nowNanos - one.deadlineNanos() >= 0) {
@@ -128,7 +128,7 @@ public final class PendingProposals<T> {
         });
     }
 
-    /// Refuses all that wait, and all that come later.
+    /// Fails all current and future waiters with `STOPPED`.
     void close() {
         closed = true;
         waiting.keySet().forEach(id -> refuse(id, Refusal.STOPPED));
@@ -137,7 +137,7 @@ public final class PendingProposals<T> {
 
     /// Records that raft appended or forwarded a proposal in `term`.
     ///
-    /// @return false if no client waits for it here
+    /// @return false if no local client waits for it
     boolean submitted(long id, long term) {
         var found = waiting.get(id);
         if (found != null) {

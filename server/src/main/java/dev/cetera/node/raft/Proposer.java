@@ -45,9 +45,11 @@ public final class Proposer {
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>();
     private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
 
-    /// @param raft     takes the proposals
-    /// @param isBehind whether so much is still to be done here that new requests would fill the memory
-    /// @param usableVersion the version whose features may be proposed
+    /// Creates a proposer.
+    ///
+    /// @param raft receives the proposals
+    /// @param isBehind returns whether this member's backlog is too large to accept new requests
+    /// @param usableVersion returns the version whose features may be proposed
     public Proposer(
             MemberConfig config,
             long memberId,
@@ -72,35 +74,36 @@ public final class Proposer {
         return growth;
     }
 
-    /// Who waits for a request.
+    /// Returns the clients that wait for a v3 request.
     public PendingProposals<Outcome<? extends Message>> requests() {
         return requests;
     }
 
-    /// The clients that wait for a v2 request.
+    /// Returns the clients that wait for a v2 request.
     public PendingProposals<V2Outcome> v2Requests() {
         return v2Requests;
     }
 
-    /// Who waits for a change of the membership.
+    /// Returns the clients that wait for a membership change.
     public PendingProposals<ConfChangeResult> changes() {
         return changes;
     }
 
-    /// Proposes a request of this member itself; it is answered when it is applied here, refused, or given up.
+    /// Proposes a request as the member itself. Completes when the request is applied locally, is rejected, or
+    /// times out.
     public void propose(InternalRaftRequest.Builder request, Callback<Outcome<? extends Message>> callback) {
         propose(request, 0, callback);
     }
 
-    /// As above.
+    /// Proposes a request as the member itself, optionally bound to a term.
     ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
+    /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
     public void propose(
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, callback);
     }
 
-    /// As above, on somebody's account.
+    /// Proposes a request on behalf of a user.
     public void propose(
             InternalRaftRequest.Builder request, AuthInfo authInfo, Callback<Outcome<? extends Message>> callback) {
         propose(request, authInfo, 0, callback);
@@ -130,7 +133,7 @@ public final class Proposer {
             callback.refused(Refusal.NO_SPACE);
             return;
         }
-        // An alarm is what stops the writes that keep a member behind.
+        // Alarms are exempt, because they stop the writes that keep a member behind.
         if (!complete.hasAlarm() && isBehind.getAsBoolean()) {
             callback.refused(Refusal.TOO_MANY_REQUESTS);
             return;
@@ -153,9 +156,9 @@ public final class Proposer {
         proposeInternal(request, 0, callback);
     }
 
-    /// As above.
+    /// Proposes an internal request, optionally bound to a term.
     ///
-    /// @param inTerm only if this member leads that term when raft takes the request; 0 for any leader
+    /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
     public void proposeInternal(
             InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<? extends Message>> callback) {
         long id = ids.next();
@@ -184,7 +187,7 @@ public final class Proposer {
         long id = ids.next();
         var complete = request.toBuilder().setID(id).build();
         if (Feature.V3_MEMBERSHIP_ENTRIES.in(machine.members().now().version())) {
-            callback.refused(Refusal.NOT_CAPABLE); // an etcd member would panic at the entry
+            callback.refused(Refusal.NOT_CAPABLE); // an etcd member would panic on the entry
         } else if (complete.getSerializedSize() > Wal.MAX_ENTRY_BYTES) {
             callback.refused(Refusal.REQUEST_TOO_LARGE);
         } else if (isBehind.getAsBoolean()) {
@@ -200,9 +203,9 @@ public final class Proposer {
         }
     }
 
-    /// Proposes a request of the v2 API, which nobody waits for.
+    /// Proposes a v2 request without waiting for its result.
     ///
-    /// @return its id
+    /// @return the request ID
     public long legacy(LongFunction<Request> request) {
         long id = ids.next();
         long deadline = time.nanos() + config.requestTimeoutNanos();
@@ -210,9 +213,9 @@ public final class Proposer {
         return id;
     }
 
-    /// Proposes a change of the membership; it is answered when it is applied here, refused, or given up.
+    /// Proposes a membership change. Completes when the change is applied locally, is rejected, or times out.
     ///
-    /// @param change by its request id
+    /// @param change builds the conf change from its request ID
     public void reconfigure(LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
         reconfigure(change, RaftLoop.Input.ProposeConfChange::new, callback);
     }
@@ -240,17 +243,17 @@ public final class Proposer {
         raft.accept(withDeadline.apply(proposed, waiter.deadlineNanos()));
     }
 
-    /// It will never be applied on account of this member.
+    /// Fails a request that raft did not accept and that will never be applied.
     public void refuse(long requestId, Refusal why) {
         requests.refuse(requestId, why);
         v2Requests.refuse(requestId, why);
         changes.refuse(requestId, why);
     }
 
-    /// Gives up on those whose time is over.
+    /// Fails the requests whose deadline has passed.
     ///
-    /// @param why    by the moment when they began to wait
-    /// @param failed told of each request, as etcd counts them; not of changes of the membership
+    /// @param why returns the error for a request, given its start time
+    /// @param failed called for each request but, as in etcd's metric, not for membership changes
     public void expire(long nowNanos, LongFunction<Refusal> why, Runnable failed) {
         LongFunction<Refusal> counted = began -> {
             failed.run();
@@ -268,7 +271,7 @@ public final class Proposer {
                 || changes.submitted(requestId, term);
     }
 
-    /// Fails the proposals of earlier terms than `term` with an unknown outcome.
+    /// Fails the proposals submitted before `term`; their outcome is unknown.
     ///
     /// @param failed called for each request, but not for membership changes
     public void abandonBefore(long term, Runnable failed) {
@@ -283,9 +286,9 @@ public final class Proposer {
         changes.close();
     }
 
-    /// Sees to it that the alarm is raised.
+    /// Raises the NOSPACE alarm for this member unless it is already active.
     ///
-    /// @param then when it is, or can't be
+    /// @param then runs once the alarm is active or the proposal has failed
     public void raiseNoSpace(Runnable then) {
         boolean raised = machine.alarms().list().stream()
                 .anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE && alarm.getMemberID() == memberId);

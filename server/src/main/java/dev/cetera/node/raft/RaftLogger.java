@@ -26,7 +26,7 @@ public final class RaftLogger {
         LOG.info(MemberId.text(now.id()) + " is starting a new election at term " + now.term());
     }
 
-    /// The leader hands its leadership on.
+    /// Logs a MsgTimeoutNow, with which the leader transfers leadership to this member.
     static void urged(Status now, long from) {
         LOG.info(MemberId.text(now.id()) + " [term " + now.term() + "] received MsgTimeoutNow from "
                 + MemberId.text(from) + " and starts an election to get leadership.");
@@ -53,7 +53,7 @@ public final class RaftLogger {
         }
     }
 
-    /// A single voter's vote for itself.
+    /// Logs a sole voter's vote for itself.
     static void votedForItself(Status now) {
         var id = MemberId.text(now.id());
         LOG.info(id + " received MsgVoteResp from " + id + " at term " + now.term());

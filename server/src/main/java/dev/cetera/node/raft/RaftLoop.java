@@ -31,30 +31,32 @@ import java.util.List;
 ///
 /// Confined to the "raft" loop, except [#status], [#firstIndex], [#uncommittedBytes], [#confState] and [#leadsAlone].
 public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
-    /// What can happen to the machine.
+    /// An event for the raft state machine.
     public sealed interface Input {
-        /// One unit of time has passed.
+        /// One tick of the clock.
         ///
-        /// @param counts for so many, or for none, as long as no leader is known ([InitialTickAdvance])
-        /// @param taken  told when it is noticed
+        /// @param counts the number of ticks, possibly 0, that this counts as while no leader is known; see
+        ///     [InitialTickAdvance]
+        /// @param taken called when the loop processes the tick
         record Tick(int counts, Runnable taken) implements Input {}
 
-        /// Starts an election, if this member may.
+        /// Starts an election if this member is eligible.
         record Campaign() implements Input {}
 
-        /// From another member, admitted by [InboundMessageFilter].
+        /// A peer message admitted by [InboundMessageFilter].
         record Received(Message message) implements Input {}
 
-        /// Made complete by this member itself, or to be taken whatever else waits.
+        /// A snapshot message whose database has been received. It is not subject to the queue limits.
         record Restored(Message.InstallSnapshot message) implements Input {}
 
         record Unreachable(long member) implements Input {}
 
         record SnapshotDelivered(long member, boolean arrived) implements Input {}
 
-        /// A request to the state machine, encoded.
+        /// An encoded request to the state machine.
         ///
-        /// @param inTerm only to be proposed where this member leads that term; 0 for no such condition
+        /// @param inTerm the term that this member must lead for the request to be proposed; 0 for no such
+        ///     condition
         record Propose(long requestId, byte[] data, long inTerm, long deadlineNanos) implements Input {}
 
         record ProposeConfChange(ConfChange change, long deadlineNanos) implements Input {}
@@ -77,21 +79,21 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         record Reconfigured(ConfChangeV2 change) implements Input {}
 
-        /// Readers have gathered in [LinearizableReads].
+        /// Signals that reads are waiting in [LinearizableReads].
         record ReadRound() implements Input {}
 
-        /// A snapshot covers the log up to here.
+        /// Signals that a snapshot covers the log up to `index`.
         record Compact(long index) implements Input {}
 
-        /// A member that lacks an applied entry up to here must get a snapshot instead.
+        /// Drops the applied entries up to `index`, so that a member that lacks any of them gets a snapshot instead.
         record Truncate(long index) implements Input {}
     }
 
-    /// Where the consequences go. None of it blocks.
+    /// The raft loop's outputs to the rest of the member. No method blocks.
     public interface Effects {
         void send(List<Message> messages);
 
-        /// A follower needs a snapshot at the message's position or later; what becomes of it is reported by
+        /// Sends a follower a snapshot at or after the message's index. The result is reported through
         /// [Input.SnapshotDelivered].
         void sendSnapshot(Message.InstallSnapshot message);
 
@@ -99,22 +101,22 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
         void apply(List<Entry> entries);
 
-        /// What becomes of the database that came with a snapshot of this index.
+        /// Reports what happens to the database that arrived with the snapshot at `index`.
         void settled(long index, ReceivedDatabases.Disposition disposition);
 
-        /// A proposal will never be applied on account of this member.
+        /// Reports that a proposal was dropped and will never be applied.
         void refused(long requestId, Refusal why);
 
-        /// The precondition of a proposal does not hold. It does not count as a failed proposal.
+        /// Reports that the precondition of a proposal does not hold. This does not count as a failed proposal.
         void declined(long requestId, Refusal why);
 
-        /// A proposal was appended, or forwarded to the leader, in `term`.
+        /// Reports that a proposal was appended, or forwarded to the leader, in `term`.
         void submitted(long requestId, long term);
 
-        /// The proposals of earlier terms that are still unapplied are probably lost; see [LostProposalDetector].
+        /// Reports that unapplied proposals of earlier terms are probably lost; see [LostProposalDetector].
         void abandonBefore(long term);
 
-        /// Role, term or leader are different from before.
+        /// Reports a change of role, term or leader.
         void changed(Status before, Status now);
     }
 
@@ -126,7 +128,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final RequestIdGenerator ids;
     private final TimeSource time;
 
-    /// A member that is alone doesn't wait for an election timeout.
+    /// Whether a sole voter campaigns without waiting for the election timeout.
     private final boolean fastForward;
 
     private boolean toldAlone;
@@ -138,10 +140,10 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private final SoleVoterCommit soleVoterCommit;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
-    /// Not known to be durable, oldest first.
+    /// Writes not yet known to be durable, oldest first.
     private final ArrayDeque<Ready.Write> writes = new ArrayDeque<>();
 
-    /// Handed out and not known to be applied, oldest first.
+    /// Batches sent to the applier and not yet known to be applied, oldest first.
     private final ArrayDeque<List<Entry>> unapplied = new ArrayDeque<>();
 
     private volatile Status status;
@@ -150,8 +152,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private volatile long firstIndex;
     private volatile long uncommittedBytes;
 
-    /// How far the log was committed when this member began to lead alone: as much the others may have applied, and
-    /// acknowledged. Out of reach while it does not.
+    /// The commit index when this leader became the only member; former members may have applied and acknowledged
+    /// entries up to it. `Long.MAX_VALUE` while this member is not such a leader.
     private long aloneFrom = Long.MAX_VALUE;
 
     public RaftLoop(
@@ -180,35 +182,35 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.soleVoterCommit = new SoleVoterCommit(status.lastIndex());
     }
 
-    /// Says what the machine begins with, in etcd's words.
+    /// Logs raft's initial state with etcd's messages.
     public void describe(RecoveredState recovered) {
         var now = raft.status();
         RaftLogger.begins(now, recovered, raft.termAt(now.lastIndex()));
     }
 
-    /// As of the end of the last batch.
+    /// Returns raft's status as of the end of the last batch.
     public Status status() {
         return status;
     }
 
-    /// Of the log in memory, as of the end of the last batch.
+    /// Returns the first index of the in-memory log as of the end of the last batch.
     public long firstIndex() {
         return firstIndex;
     }
 
-    /// Of data that this member has appended as the leader, as of the end of the last batch.
+    /// Returns the size of the uncommitted data that this member appended as leader, as of the end of the last batch.
     public long uncommittedBytes() {
         return uncommittedBytes;
     }
 
-    /// The configuration as of the end of the last batch.
+    /// Returns the configuration as of the end of the last batch.
     public ConfState confState() {
         return confState;
     }
 
-    /// Whether this member is the only one, leads, and has applied an entry of its term and all that was committed
-    /// while there were others: then all that was ever acknowledged can be read here. Taken back before anything is
-    /// sent to a member that was added.
+    /// Returns whether every acknowledged write is readable locally without a ReadIndex round. That holds if this
+    /// leader is the only member and has applied an entry of its term and everything committed while there were
+    /// others. It becomes false before any message is sent to a newly added member.
     public boolean leadsAlone() {
         return leadsAlone;
     }
@@ -323,9 +325,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
     }
 
-    // ---- proposals ----
+    // Proposals
 
-    /// In order: whoever comes while others wait, waits behind them.
+    /// Submits or defers a proposal. To preserve order, it is deferred whenever earlier proposals are.
     private void propose(Input proposal, long deadlineNanos) {
         passOnPostponed();
         if (deferredProposals.isEmpty() && raft.takesProposals()) {
@@ -386,13 +388,13 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
     }
 
-    // ---- reads ----
+    // Reads
 
     private void askForReads() {
         reads.ask(time.nanos(), ids::next, raft::readIndex);
     }
 
-    // ---- consequences ----
+    // Ready handling
 
     private void carryOut(Ready ready) {
         send(ready.send());
@@ -451,7 +453,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private void publish() {
         var before = status;
         var now = raft.status();
-        // Learners answer clients, too.
+        // Learners count as members here, because they also respond to clients.
         boolean only = now.role() == Role.LEADER
                 && alone()
                 && raft.confState().learners().isEmpty();

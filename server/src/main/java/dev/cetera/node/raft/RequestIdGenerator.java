@@ -23,7 +23,7 @@ public final class RequestIdGenerator {
         return prefix | (suffix.incrementAndGet() & ((1L << SUFFIX_BITS) - 1));
     }
 
-    /// A lease id: positive, never 0.
+    /// Returns a lease ID, which is always positive.
     public long nextLease() {
         long id;
         do {

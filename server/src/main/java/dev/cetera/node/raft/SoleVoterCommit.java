@@ -19,12 +19,14 @@ final class SoleVoterCommit {
     /// The hard state of the last write whose commit index was raised.
     private HardState raised = HardState.NONE;
 
-    /// @param lastIndex of the log at the start
+    /// Creates the adjuster.
+    ///
+    /// @param lastIndex the last index of the raft log at startup
     SoleVoterCommit(long lastIndex) {
         this.lastConfChange = lastIndex;
     }
 
-    /// Must be called for every write.
+    /// Returns the write, with its commit index raised where that is safe. Must be called for every write.
     ///
     /// @param leadsAlone whether this member is the leader and the only voter
     Ready.Write adjust(Ready.Write write, Status status, boolean leadsAlone) {

@@ -29,23 +29,23 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     public sealed interface Task {
         record Append(Ready.Write write) implements Task {}
 
-        /// A snapshot file is durable: its record goes into the log, and segments before it may go.
+        /// Signals that a snapshot file is durable. The WAL records it and releases the segments before it.
         record Snapshotted(SnapshotMeta meta) implements Task {}
 
         /// Writes a buffered commit index to the file, without a sync, for tools that read the WAL of a running member.
         record Flush() implements Task {}
     }
 
-    /// Where the consequences go. None of it blocks.
+    /// The WAL writer's outputs to the rest of the member. No method blocks.
     public interface Effects {
-        /// This write and all before it are on disk.
+        /// Reports that this write and all earlier ones are durable.
         void durable(Persisted receipt);
 
-        /// From this snapshot on a restart reads the log.
+        /// Reports the snapshot from which a restart now replays the WAL.
         void counted(Wal.SnapshotMark mark);
 
-        /// The log goes on from a snapshot of another member. Comes before [#durable] of the write that
-        /// brought it, so before raft hands out anything that follows it.
+        /// Reports that the log now continues from a snapshot received from the leader. Called before
+        /// [#durable] for the write that carried it, and therefore before raft delivers any later entry.
         void received(Snapshot snapshot);
     }
 
@@ -59,12 +59,14 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
 
-    /// The newest snapshot that the log names.
+    /// The index of the newest snapshot that the WAL records.
     private long newestMark;
 
     private volatile boolean buffered;
 
-    /// @param newest the snapshot that the log goes on from
+    /// Creates a writer.
+    ///
+    /// @param newest the snapshot from which the WAL was replayed
     public WalWriter(
             Wal wal,
             Snapshots snapshots,
@@ -82,7 +84,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         this.nodeMetrics = nodeMetrics;
     }
 
-    /// Whether the last write is still in memory, because it changed only the commit index.
+    /// Returns whether the last write is still buffered in memory, because it changed only the commit index.
     public boolean hasBufferedState() {
         return buffered;
     }
@@ -111,7 +113,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                 }
                 case Task.Snapshotted(var meta) -> {
                     var mark = new Wal.SnapshotMark(meta.index(), meta.term());
-                    // One of another member may have come meanwhile, and be newer.
+                    // A newer snapshot may have arrived from the leader in the meantime.
                     if (mark.index() > newestMark) {
                         wal.saveSnapshot(mark, meta.conf());
                         count(mark);
@@ -140,8 +142,8 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         }
     }
 
-    /// The file first, then its record, then that it is committed; a crash in between leaves the member where
-    /// it was before, with a file or a record that doesn't count.
+    /// Persists a received snapshot: first the file, then its WAL record, then the hard state that commits it.
+    /// After a crash in between, recovery ignores the file or record and the member keeps its previous state.
     private void goOnFrom(Snapshot snapshot, HardState state) throws IOException {
         var meta = snapshot.meta();
         var mark = new Wal.SnapshotMark(meta.index(), meta.term());

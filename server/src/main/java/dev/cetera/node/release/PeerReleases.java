@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. No method blocks.
 public final class PeerReleases implements ReleaseSource {
-    /// How long a failed request, or a response with another cluster version than ours, is not repeated.
+    /// The delay before repeating a request that failed or that returned a cluster version different from ours.
     private static final long RETRY_NANOS = 1_000_000_000L;
 
-    /// Stands for the connection of a member that is not in this member's log yet.
+    /// The placeholder connection time of a member that is not in this member's log yet.
     private static final long REMOTE = 0;
 
     /// A request to one member.
@@ -40,7 +40,9 @@ public final class PeerReleases implements ReleaseSource {
     /// @param completion never fails
     private record Query(long connection, @Nullable Version cluster, CompletableFuture<Completion> completion) {}
 
-    /// @param settled whether the response holds for as long as the connection and the cluster version do
+    /// The result of a query.
+    ///
+    /// @param settled whether the response stays valid until the connection or the cluster version changes
     private record Completion(boolean settled, long nanos) {}
 
     private final long memberId;
@@ -54,8 +56,10 @@ public final class PeerReleases implements ReleaseSource {
     private final Map<Long, Query> queries = new ConcurrentHashMap<>();
     private final Map<Long, PeerClient.Versions> responses = new ConcurrentHashMap<>();
 
+    /// Creates the tracker.
+    ///
     /// @param forcedAlone whether the operator has declared the other members lost
-    /// @param onResponse runs after each request, also a failed one
+    /// @param onResponse runs after each request, including a failed one
     public PeerReleases(
             long memberId,
             Supplier<Membership> members,
@@ -123,18 +127,18 @@ public final class PeerReleases implements ReleaseSource {
         return completion.settled() || time.nanos() - completion.nanos() < RETRY_NANOS;
     }
 
-    /// The lowest release of the etcd members, as last reported; null if none is known.
+    /// Returns the lowest release that the etcd members last reported, or null if none is known.
     public @Nullable Version lowestEtcd() {
         return lowest(reports(members.get().members()).map(PeerClient.Versions::etcdRelease));
     }
 
-    /// Whether the last reported release of any etcd member has a feature.
+    /// Returns whether the last reported release of any etcd member has a feature.
     public boolean anyEtcdHas(Feature feature) {
         return reports(members.get().members()).anyMatch(report -> feature.in(report.etcdRelease()));
     }
 
-    /// The version whose features may be proposed: the cluster version, or while that is undecided, the lowest of the
-    /// presented release and those of the etcd members.
+    /// Returns the version whose features may be proposed: the cluster version or, while that is undecided, the
+    /// lowest of the presented release and those of the etcd members.
     public Version usableVersion(Version presented) {
         var cluster = members.get().version();
         if (cluster != null && VersionPolicy.isDecided(cluster)) {
@@ -144,8 +148,9 @@ public final class PeerReleases implements ReleaseSource {
         return VersionPolicy.commonVersion(etcd == null ? List.of(presented) : List.of(presented, etcd));
     }
 
-    /// Follows the etcd member that proposed the entry, because its client gets that result, or else the lowest release
-    /// of etcd in the cluster. Without any, it takes a majority or the leader to confirm that there is none.
+    /// Returns the release of the etcd member that proposed the entry, because its client gets that result, or else
+    /// the lowest etcd release in the cluster. If no etcd member is known, a majority or the leader must confirm
+    /// that there is none.
     @Override
     public @Nullable Version releaseFor(long requestId, Version fallback) {
         if (!refresh().isDone()) {
@@ -190,7 +195,7 @@ public final class PeerReleases implements ReleaseSource {
                 || (now.member(leaderId) != null && responses.containsKey(leaderId));
     }
 
-    /// Whether the cluster has changed its version since the entry. Today's releases then say nothing about it.
+    /// Returns whether the cluster version has changed since the entry. If so, the current releases do not apply to it.
     private static boolean hasLeft(PeerClient.Versions report, @Nullable Version atEntry) {
         var reported = Version.parse(report.cluster());
         return VersionPolicy.isDecided(atEntry)
@@ -198,7 +203,7 @@ public final class PeerReleases implements ReleaseSource {
                 && !Objects.equals(reported, atEntry);
     }
 
-    /// A request ID begins with the low 16 bits of its proposer's ID.
+    /// Returns whether a member proposed a request. A request ID begins with the low 16 bits of its proposer's ID.
     private static boolean isProposer(Member member, long requestId) {
         return (short) member.id() == (short) (requestId >>> 48);
     }

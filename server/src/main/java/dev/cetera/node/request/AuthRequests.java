@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// etcd 3.3 proposes passwords in plain text and has each member hash them on apply, so its log contains every
 /// password. If all other members report that they run Cetera, the entry carries the hash instead, in etcd 3.5's
-/// format, together with a password that no one knows. An etcd member that joins later and applies the entry then
-/// admits no one, whereas an empty password would admit everyone. If any member does not respond, etcd 3.3's format is
-/// used. From cluster version 3.5 on, the entry always carries the hash.
+/// format, together with an unguessable password. An etcd member that joins later and applies the entry then rejects
+/// every login of that user, whereas an empty password would admit anyone. If any member does not respond, etcd 3.3's
+/// format is used. From cluster version 3.5 on, the entry always carries the hash.
 ///
 /// Thread-safe: stateless.
 final class AuthRequests {
@@ -49,7 +49,9 @@ final class AuthRequests {
     private final BlockingExecutor work;
     private final PeerVersions others;
 
-    /// @param work hashes passwords
+    /// Creates the handler.
+    ///
+    /// @param work the executor that hashes passwords
     AuthRequests(Engine engine, RaftRequests requests, BlockingExecutor work) {
         this.engine = engine;
         this.requests = requests;
@@ -57,9 +59,9 @@ final class AuthRequests {
         this.others = new PeerVersions(engine);
     }
 
-    /// Proposes it, if the caller may ask for it.
+    /// Proposes a user or role request if the caller is authorized.
     ///
-    /// @param type of the response
+    /// @param type the response type
     <T extends Message> void propose(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
         if (request.hasAuthStatus()) {
@@ -73,7 +75,7 @@ final class AuthRequests {
         }
     }
 
-    /// A linearizable read and not an entry as in etcd, because members before 3.4.31 crash at that entry.
+    /// Serves AuthStatus as a linearizable read. etcd proposes an entry, but members before 3.4.31 crash on that entry.
     private <T extends Message> void status(Authorizer authorizer, Class<T> type, Callback<T> callback) {
         var now = authorizer.rights();
         var refusal =
@@ -150,7 +152,7 @@ final class AuthRequests {
         return feature.in(Releases.applying(engine.usableVersion()));
     }
 
-    /// What would stop the process of every member of etcd 3.3 when it is applied.
+    /// Returns the error for a request that would crash every etcd 3.3 member at apply time, or null for any other.
     private static @Nullable Refusal malformed(InternalRaftRequest.Builder request) {
         if (request.hasAuthRoleAdd() && request.getAuthRoleAdd().getName().isEmpty()) {
             return Refusal.ROLE_EMPTY;
@@ -168,15 +170,15 @@ final class AuthRequests {
         return null;
     }
 
-    // ---- passwords ----
+    // Passwords
 
-    /// How a password is proposed.
+    /// A password in the form in which it is proposed.
     ///
-    /// @param hashed in base64; empty where each member hashes for itself
+    /// @param hashed the base64-encoded hash; empty if each member hashes the password itself
     private record Form(String password, String hashed) {}
 
-    /// Without what etcd 3.3 does not know: a user that is to have no password would get in there with an
-    /// empty one, and has one that nobody knows instead.
+    /// Builds the request without the options, which etcd 3.3 does not know. It would let a no-password user log in
+    /// with an empty password, so such a user gets an unguessable one instead.
     private static AuthUserAddRequest added(AuthUserAddRequest add, Form form) {
         return AuthUserAddRequest.newBuilder()
                 .setName(add.getName())
@@ -219,8 +221,8 @@ final class AuthRequests {
         });
     }
 
-    /// What the hash of a password depends on. Later releases of etcd 3.4 refuse more than that when they apply it,
-    /// and the revision of their rights stays behind ours. It may end in the middle of a character.
+    /// Returns the prefix of a password that bcrypt hashes, which may end in the middle of a character. Later etcd
+    /// 3.4 releases reject longer passwords at apply time, so their auth revision would fall behind ours.
     private static ByteString hashedPart(String password) {
         var bytes = ByteString.copyFromUtf8(password);
         return bytes.substring(0, Math.min(bytes.size(), Bcrypt.MAX_BYTES));

@@ -27,11 +27,11 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe: stateless.
 final class Authenticator {
-    /// Passwords are checked again when the rights have changed meanwhile; whoever changes them so fast that
-    /// this is not enough keeps everybody out anyhow.
+    /// The maximum number of password checks for one request. The check is repeated if the auth revision changes in
+    /// the meantime; at a rate of change that exhausts this limit, clients are locked out anyway.
     private static final int MOST_TRIES = 10;
 
-    /// No password fits it. Where there is no such user this is checked instead, so that it takes as long.
+    /// A hash that matches no password. It is checked for unknown users, so that the response takes equally long.
     private static final ByteString NOBODYS_HASH =
             ByteString.copyFromUtf8("$2a$10$7EqJtq98hPqEX7fNZaFWoOhi5DUyLbVnwzAEhDV2MjmJIg5pKVY1y");
 
@@ -44,7 +44,9 @@ final class Authenticator {
     private final PasswordHasher passwordHasher;
     private final BlockingExecutor work;
 
-    /// @param work checks passwords
+    /// Creates the authenticator.
+    ///
+    /// @param work the executor that checks passwords
     Authenticator(Engine engine, BlockingExecutor work) {
         this.engine = engine;
         this.rights = engine.machine().accounts()::now;
@@ -53,8 +55,8 @@ final class Authenticator {
         this.work = work;
     }
 
-    /// Finds out whom a token was given to. One that says it was made known by an entry which is not applied
-    /// here is waited for.
+    /// Resolves a token to its user. If the token names an index that this member has not applied, waits for that
+    /// index.
     void identify(String token, Callback<Caller> callback) {
         long index = tokenProvider.knownFrom(token);
         if (index < 0) {
@@ -172,14 +174,15 @@ final class Authenticator {
                         }));
     }
 
-    /// Each release of etcd accepts only its own form of a simple token.
+    /// Adapts a simple token to the etcd peers, because each etcd release accepts only its own format.
     private String inPeersForm(String token) {
         return !token.isEmpty() && engine.peerReleases().anyEtcdHas(Feature.TOKEN_NAMES_PREVIOUS_INDEX)
                 ? SimpleTokenProvider.withIndexOffset(token, -1)
                 : token;
     }
 
-    /// The password may have been another one's by the time the log said yes.
+    /// Returns the token to the client, unless the auth revision changed before its entry was applied. The password
+    /// may have changed then, so it is checked again.
     private void give(
             AuthenticateRequest request,
             AuthSnapshot under,

@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: has no state of its own.
 record Authorizer(StateMachine machine, Caller caller) {
-    /// Of this moment.
+    /// Returns the current auth state.
     AuthSnapshot rights() {
         return machine.accounts().now();
     }
 
-    /// Null when the caller may, under the rights of this moment.
+    /// Returns why the caller is denied under the current auth state, or null if it is authorized.
     @Nullable
     Refusal refuses(Function<Authorization, @Nullable Refusal> need) {
         return refuses(rights(), need);
     }
 
-    /// As above, under the rights of some moment.
+    /// Returns why the caller is denied under the given auth state, or null if it is authorized.
     @Nullable
     Refusal refuses(AuthSnapshot authSnapshot, Function<Authorization, @Nullable Refusal> need) {
         if (!authSnapshot.enabled() || caller instanceof Caller.Member) {
@@ -37,7 +37,7 @@ record Authorizer(StateMachine machine, Caller caller) {
                 machine.members().now().version()));
     }
 
-    /// Goes on if the caller may, and tells it otherwise.
+    /// Runs `then` if the caller is authorized, and fails the callback otherwise.
     void enter(Function<Authorization, @Nullable Refusal> need, Callback<?> callback, Runnable then) {
         var why = refuses(need);
         if (why == null) {
@@ -47,10 +47,9 @@ record Authorizer(StateMachine machine, Caller caller) {
         }
     }
 
-    /// An answer that is kept back when the caller may no longer have it, because its rights have changed
-    /// while it was made.
+    /// Completes a read, unless the caller lost the required permission while the response was built.
     ///
-    /// @param under the rights of a moment before
+    /// @param under the auth state under which the read was authorized
     <T> void leave(AuthSnapshot under, Function<Authorization, @Nullable Refusal> need, Callback<T> callback, T value) {
         var now = rights();
         var why = now.equals(under) ? null : refuses(now, need);

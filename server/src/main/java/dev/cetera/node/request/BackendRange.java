@@ -7,7 +7,7 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.schema.KeyValue;
 import java.util.List;
 
-/// A [StreamedRange] that reads from the store. Thread-safe: the underlying listing has its own lock.
+/// A [StreamedRange] that reads from the store. Thread-safe: the underlying cursor has its own lock.
 record BackendRange(RangeCursor listing, BlockingExecutor work) implements StreamedRange {
     @Override
     public long number() {

@@ -18,7 +18,9 @@ final class BufferedRange implements StreamedRange {
     @GuardedBy("this")
     private final ResponseMemoryBudget.Reservation reservation;
 
-    /// @param reservation of the heap that it takes, closed with it
+    /// Creates a range over `kvs`.
+    ///
+    /// @param reservation the heap reservation for `kvs`, closed with this range
     BufferedRange(List<KeyValue> kvs, ResponseMemoryBudget.Reservation reservation) {
         this.number = kvs.size();
         this.bytes = kvs.stream().mapToLong(KeyValue::listedBytes).sum();

@@ -11,10 +11,10 @@ import java.util.List;
 ///
 /// @param beganNanos the start time, by the same time source
 record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) implements StreamedRange {
-    /// For all of it, whatever its length.
+    /// The base time allowed for any range, regardless of its size.
     private static final long PATIENCE_NANOS = 600_000_000_000L;
 
-    /// Beyond that: 250 KB a second.
+    /// The additional time allowed per byte, which corresponds to 250 KB per second.
     private static final long NANOS_PER_BYTE = 4_000;
 
     @Override

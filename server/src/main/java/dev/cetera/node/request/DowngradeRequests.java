@@ -77,7 +77,7 @@ final class DowngradeRequests {
                         Members.setDowngrade(target), Callback.onTheWayTo(callback, _ -> callback.done(response(now))));
     }
 
-    /// Accepts `3.5` and `3.5.x`.
+    /// Parses a target version in the form `3.5` or `3.5.x`.
     private static @Nullable Version parse(String text) {
         var version = Version.parse(text);
         return version != null ? version.withoutPatch() : Version.parse(text + ".0");

@@ -33,18 +33,19 @@ import java.util.stream.Stream;
 
 /// Handles key-value reads and writes. Thread-safe.
 final class KeyRequests {
-    /// Lists of more keys than this are read by a worker. The caller's thread may be an event loop, on which
-    /// heartbeats run too, and a value may have megabytes; the way to a worker costs about as much as reading so
-    /// few small ones.
+    /// Ranges of more keys than this are read on a worker. The calling thread may be an event loop that also
+    /// carries heartbeats, and a value can be megabytes. The handoff costs about as much as reading this many small
+    /// keys.
     private static final long LIST_IN_PLACE_KEYS = 16;
 
-    /// What the heap needs for each key that is deleted, until watchers and the file have it, roughly.
+    /// The approximate heap that a deleted key uses until watchers have its event and the backend has committed it.
     private static final long DELETED_KEY_BYTES = 450;
 
-    /// As a quarter of the heap can hold: the rest is for all else, and for the next deletion.
+    /// The maximum number of keys that one request may delete: what fits in a quarter of the heap. The rest is left
+    /// for everything else, including the next delete.
     private static final long MOST_DELETED = Runtime.getRuntime().maxMemory() / 4 / DELETED_KEY_BYTES;
 
-    /// A delete of less than this fraction of the limit is not counted with concurrent ones.
+    /// A delete smaller than this fraction of the limit does not count toward the total of concurrent deletes.
     private static final long SMALL_DELETE_DIVISOR = 4096;
 
     private final StateMachine machine;
@@ -56,10 +57,10 @@ final class KeyRequests {
     private final SlowRequestLogger slowRequests;
     private final long mostDeleted;
 
-    /// The keys of large deletes that are proposed and not yet applied. Together they stay within `mostDeleted`.
+    /// The number of keys in large deletes that are proposed but not yet applied. Stays within `mostDeleted`.
     private final AtomicLong deleting = new AtomicLong();
 
-    /// As below, with what the heap allows.
+    /// Creates a handler whose delete limit is derived from the heap size.
     KeyRequests(
             StateMachine machine,
             RaftRequests requests,
@@ -70,7 +71,9 @@ final class KeyRequests {
         this(machine, requests, work, time, nodeMetrics, slowRequests, MOST_DELETED);
     }
 
-    /// @param mostDeleted keys that one request may delete
+    /// Creates a handler with an explicit delete limit.
+    ///
+    /// @param mostDeleted the maximum number of keys that one request may delete
     KeyRequests(
             StateMachine machine,
             RaftRequests requests,
@@ -120,7 +123,7 @@ final class KeyRequests {
         }
     }
 
-    /// What a read has taken that began then, when that is worth a line; else 0.
+    /// Returns the duration of a read if it is slow enough to be logged, and 0 otherwise.
     private long slowNanos(long began) {
         long took = time.nanos() - began;
         if (!slowRequests.isSlow(took)) {
@@ -151,7 +154,7 @@ final class KeyRequests {
             return false;
         }
         if (request.getRevision() > 0) {
-            return true; // how many keys there were in the past only a walk through all of the range can tell
+            return true; // counting the keys at a past revision requires a scan of the whole range
         }
         long most = RangeExecutor.mostRead(request);
         return !request.getCountOnly() && (most == 0 || most > LIST_IN_PLACE_KEYS);
@@ -189,7 +192,7 @@ final class KeyRequests {
         }
     }
 
-    /// Keeps nothing in memory of what turns out to be long.
+    /// Reads a range in key order. A large result is streamed from the store instead of being held in memory.
     private void list(
             Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
@@ -244,9 +247,9 @@ final class KeyRequests {
         }
     }
 
-    /// Go members at which no client waits leave out the ranges that stand in a transaction itself, and so make the
-    /// changes of one that all others refuse for a revision that can't be read. Such a one must not get into the
-    /// log.
+    /// Proposes a write transaction after checking that its ranges' revisions are readable. etcd members without a
+    /// waiting client skip a transaction's top-level ranges, so they would apply writes that the other members
+    /// reject because of an unreadable revision.
     private void change(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
         if (operations(request).allMatch(op -> op.getRequestRange().getRevision() == 0)) {
             propose(authorizer, request, callback);
@@ -275,10 +278,10 @@ final class KeyRequests {
         propose(authorizer, change, deletedBy(request), TxnResponse.class, callback);
     }
 
-    /// Older releases check no permissions in nested transactions, and their followers none for ranges. If the auth
-    /// revision changed after admission, members would disagree about a transaction that has nothing else. Such a
-    /// one has no comparison, so its failure branch never runs, and a write there makes every release check the
-    /// revision.
+    /// Adds a write that forces an auth revision check. Older releases check no permissions in nested transactions,
+    /// and their followers check none for ranges. If the auth revision changed after admission, members would
+    /// disagree about a transaction that contains nothing else. Such a transaction has no comparison, so its
+    /// failure branch never runs, and a write there makes every release check the revision.
     static TxnRequest withAuthGuard(TxnRequest request) {
         if (request.getCompareCount() > 0
                 || operations(request).anyMatch(op -> op.hasRequestPut() || op.hasRequestDeleteRange())) {
@@ -303,9 +306,10 @@ final class KeyRequests {
         });
     }
 
-    /// An entry whose deletions no memory can hold would end every member, and again at each start.
+    /// Proposes a request unless it deletes too many keys. An entry whose deletes do not fit in memory would crash
+    /// every member, and again on each restart.
     ///
-    /// @param deleted keys that it deletes at most
+    /// @param deleted an upper bound on the number of keys that the request deletes
     private <T extends Message> void propose(
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
@@ -322,7 +326,7 @@ final class KeyRequests {
                 releasing.refused(Refusal.TOO_MANY_REQUESTS);
             }
         } else {
-            // Who may not delete them is told that, and not how many there are.
+            // Check permissions first, so that an unauthorized caller learns nothing about the number of keys.
             requests.enter(
                     authorizer,
                     needs -> needs.request(request),
@@ -340,7 +344,7 @@ final class KeyRequests {
         for (var op : branch) {
             sum += op.hasRequestDeleteRange()
                     ? deletedBy(op.getRequestDeleteRange())
-                    : deletedBy(op.getRequestTxn()); // an empty one if it is none
+                    : deletedBy(op.getRequestTxn()); // an empty txn for any other operation
         }
         return sum;
     }
@@ -350,9 +354,10 @@ final class KeyRequests {
         return end.isEmpty() ? 1 : store.view().count(request.getKey().toByteArray(), end.toByteArray());
     }
 
-    /// With all that its comparisons are to compare with. JSON leaves a zero out, and a client may forget the
-    /// target, which then is the version. To members of etcd 3.2, which know no nested transactions, a comparison
-    /// without a value for its target is always equal, and to all others it is with zero.
+    /// Sets an explicit zero value on each comparison that has no value for its target. JSON omits zeros, and a
+    /// client may omit the target, which defaults to the version. etcd 3.2 treats such a comparison as always
+    /// equal, whereas other releases compare with zero. Nested transactions are left unchanged, because etcd 3.2
+    /// does not support them.
     static TxnRequest spelledOut(TxnRequest request) {
         TxnRequest.Builder whole = null;
         for (int i = 0; i < request.getCompareCount(); i++) {
@@ -387,7 +392,8 @@ final class KeyRequests {
         return operations(request).allMatch(RequestOp::hasRequestRange);
     }
 
-    /// One that only compares says nothing of how old the answer may be, and so it must be of now.
+    /// Returns whether all ranges are serializable. A transaction with only comparisons has no such flag, so it is
+    /// linearizable.
     private static boolean isSerializable(TxnRequest request) {
         return operations(request).findAny().isPresent()
                 && operations(request).allMatch(op -> op.getRequestRange().getSerializable());

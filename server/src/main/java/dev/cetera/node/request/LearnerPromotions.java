@@ -29,9 +29,9 @@ final class LearnerPromotions {
         this.requests = requests;
     }
 
-    /// Promotes a learner here or on the leader.
+    /// Promotes a learner locally or on the leader.
     ///
-    /// @param token sent along with a forwarded request
+    /// @param token the client's token, sent with a forwarded request
     /// @param callback receives the members after the promotion
     void promote(Authorizer authorizer, long learner, @Nullable String token, Callback<List<Member>> callback) {
         if (isSupported(callback)) {
@@ -76,7 +76,8 @@ final class LearnerPromotions {
                         leader -> forward(leader, learner, token), here, forwarded, deadlineNanos));
     }
 
-    /// Completes normally with the leader's decision, and exceptionally if the request should be repeated.
+    /// Forwards a promotion. Completes normally with the leader's decision, and exceptionally if the request should
+    /// be retried.
     private CompletableFuture<Outcome<List<Member>>> forward(Member leader, long learner, @Nullable String token) {
         return engine.peers().promote(leader, learner, token).handle((members, failure) -> {
             if (failure == null) {
@@ -90,6 +91,8 @@ final class LearnerPromotions {
         });
     }
 
+    /// Promotes a learner if this member is the leader.
+    ///
     /// @param callback receives the members after the promotion; fails with `NOT_LEADER` on a follower
     void promoteAsLeader(Authorizer authorizer, long learner, Callback<List<Member>> callback) {
         if (!isSupported(callback)) {

@@ -51,8 +51,9 @@ final class LeaseRequests {
         }
     }
 
-    /// A lease that a member forgets when it starts leaves its keys there when it ends. Only members that answer
-    /// count, or nobody could have such a lease while one is down.
+    /// Proposes a grant unless a member would lose that lease ID on restart, and so keep the lease's keys after
+    /// expiry. Only members that respond are considered; otherwise no such lease could be granted while a member is
+    /// down.
     private void proposeUnlessForgotten(
             Authorizer authorizer, InternalRaftRequest.Builder grant, Callback<LeaseGrantResponse> callback) {
         var _ = others.any(PeerClient.Versions::forgetsLeases).thenAccept(any -> {
@@ -72,8 +73,8 @@ final class LeaseRequests {
                 callback);
     }
 
-    /// etcd 3.3 looks at no token here, and its clients get no new one only to renew: were theirs refused when it
-    /// has ended, they would lose their leases.
+    /// Renews a lease, even for a caller with an invalid token. etcd 3.3 checks no token here, and its clients do
+    /// not refresh theirs for keep-alives, so rejecting an expired token would cost them their leases.
     void renew(Authorizer authorizer, long leaseId, Callback<LeaseKeepAliveResponse> callback) {
         if (authorizer.caller() instanceof Caller.Unknown) {
             renew(leaseId, callback);
@@ -97,7 +98,8 @@ final class LeaseRequests {
                                         callback.done(response.setTTL(seconds).build())));
     }
 
-    /// The keys are looked at when they are known, which only the leader may do.
+    /// Reports a lease's TTL. Permissions on the attached keys are checked against the response, because only the
+    /// leader may know these keys.
     void timeToLive(Authorizer authorizer, LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         Callback<LeaseTimeToLiveResponse> known = Callback.onTheWayTo(
                 callback,
@@ -114,13 +116,13 @@ final class LeaseRequests {
         return response.getKeysList().stream().map(ByteString::toByteArray).toList();
     }
 
-    /// There may be very many leases, and they are all gone through even for a caller who may not know them: a
-    /// worker does it, as the caller's thread may be an event loop.
+    /// Lists the leases on a worker, because the calling thread may be an event loop. There can be very many, and
+    /// all are scanned even for an unauthorized caller.
     void list(Authorizer authorizer, Callback<LeaseLeasesResponse> callback) {
         work.later(callback, () -> listNow(authorizer, callback));
     }
 
-    /// Whoever knows a lease can end it, so all their keys must be the caller's to read.
+    /// Lists the leases if the caller may read all their keys, because knowing a lease ID is enough to revoke it.
     private void listNow(Authorizer authorizer, Callback<LeaseLeasesResponse> callback) {
         var lessor = engine.machine().leases();
         authorizer.enter(

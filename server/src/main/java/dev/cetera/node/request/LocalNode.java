@@ -89,18 +89,18 @@ public final class LocalNode implements Node {
     private final Authorizer authorizer;
     private final LocalNode nobodys;
 
-    /// The member's own.
+    /// Creates the node that acts as the member itself.
     ///
-    /// @param work for what may take long
+    /// @param work the executor for long operations
     public LocalNode(Engine engine, BlockingExecutor work) {
         this(engine, work, work, work, work);
     }
 
-    /// As above, with others for what must not take the place of other long work.
+    /// Creates the member's own node with separate executors for work that must not delay other long operations.
     ///
-    /// @param passwords   for hashing and checking them
-    /// @param maintenance for what may have to wait for the end of a defragmentation
-    /// @param keyHashes   for hashes of all keys
+    /// @param passwords hashes and checks passwords
+    /// @param maintenance runs operations that may have to wait for a defragmentation
+    /// @param keyHashes computes hashes of all keys
     public LocalNode(
             Engine engine,
             BlockingExecutor work,
@@ -131,7 +131,7 @@ public final class LocalNode implements Node {
         this.nobodys = new LocalNode(engine, handlers);
     }
 
-    /// Nobody's.
+    /// Creates the node for anonymous callers.
     private LocalNode(Engine engine, Handlers handlers) {
         this.engine = engine;
         this.handlers = handlers;
@@ -146,7 +146,7 @@ public final class LocalNode implements Node {
         this.nobodys = nobodys;
     }
 
-    // ---- who asks ----
+    // Authentication and authorization
 
     @Override
     public Node as(Caller caller) {
@@ -183,7 +183,7 @@ public final class LocalNode implements Node {
         return authorizer.refuses(needs -> needs.watch(key, rangeEnd));
     }
 
-    // ---- who answers ----
+    // Member state
 
     @Override
     public long clusterId() {
@@ -281,7 +281,7 @@ public final class LocalNode implements Node {
         return handlers.v2();
     }
 
-    // ---- key-value ----
+    // Key-value operations
 
     @Override
     public void range(RangeRequest request, Callback<RawRangeResponse> callback) {
@@ -314,7 +314,7 @@ public final class LocalNode implements Node {
         handlers.keys().linearize(callback);
     }
 
-    // ---- leases ----
+    // Leases
 
     @Override
     public void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
@@ -341,7 +341,7 @@ public final class LocalNode implements Node {
         handlers.leases().list(authorizer, callback);
     }
 
-    // ---- what other members ask ----
+    // Peer requests
 
     @Override
     public List<dev.cetera.cluster.Member> members() {
@@ -377,7 +377,7 @@ public final class LocalNode implements Node {
         }
     }
 
-    // ---- cluster and maintenance ----
+    // Cluster and maintenance
 
     @Override
     public void alarm(AlarmRequest request, Callback<AlarmResponse> callback) {
@@ -477,7 +477,7 @@ public final class LocalNode implements Node {
                 Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
     }
 
-    /// For Status and MemberList, which are open to anonymous callers at release 3.3.
+    /// Authorizes Status and MemberList, which are open to anonymous callers at release 3.3.
     private void ifMayInspect(Callback<?> callback, Runnable then) {
         if (Feature.STATUS_NEEDS_USER.in(release())) {
             authorizer.enter(Authorization::authenticated, callback, then);
@@ -490,7 +490,7 @@ public final class LocalNode implements Node {
         authorizer.enter(Authorization::root, callback, then);
     }
 
-    /// As [#ifRoot], in the words that maintenance has for it.
+    /// Like [#ifRoot], but reports the error as etcd's Maintenance service does, without a status code.
     private void ifOperator(Callback<?> callback, Runnable then) {
         var why = authorizer.refuses(Authorization::root);
         if (why == null) {

@@ -34,8 +34,10 @@ final class MaintenanceRequests {
     private final BlockingExecutor keyHashes;
     private final BlockingExecutor writing;
 
-    /// @param keyHashes for hashes of all keys
-    /// @param writing   for what writes to the backend file, and so may have to wait for the end of a
+    /// Creates the handler.
+    ///
+    /// @param keyHashes the executor for hashes of all keys
+    /// @param writing the executor for operations that write to the backend and may have to wait for a
     ///     defragmentation
     MaintenanceRequests(Engine engine, RaftRequests requests, BlockingExecutor keyHashes, BlockingExecutor writing) {
         this.engine = engine;
@@ -59,9 +61,10 @@ final class MaintenanceRequests {
         requests.propose(authorizer, InternalRaftRequest.newBuilder().setAlarm(request), AlarmResponse.class, callback);
     }
 
-    /// No alarm, of nobody. It encodes to nothing, and members of etcd would store it under that: their file takes
-    /// no empty key, so the entry would end them, and again at each start. With a member ID, etcd 3.4 stores
-    /// it and 3.5 does not.
+    /// Returns whether a request activates an alarm of type NONE that must not be proposed. With member ID 0 the
+    /// alarm encodes to no bytes, and etcd members would use that as its backend key. bolt rejects empty keys, so
+    /// the entry would crash them, and again on each restart. With a member ID, etcd 3.4 stores the alarm and 3.5
+    /// does not.
     private boolean raisesNothing(AlarmRequest request) {
         return request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.NONE
@@ -81,7 +84,8 @@ final class MaintenanceRequests {
                 .setRaftTerm(status.term());
         var version = engine.membership().version();
         var target = engine.membership().downgradeTarget();
-        // Also during a downgrade to 3.5: operators wait for the storage version before they replace etcd members.
+        // Also reported during a downgrade to 3.5: operators wait for the storage version before they replace etcd
+        // members.
         if (Feature.STORAGE_STATUS.in(engine.release()) || target != null) {
             response.setStorageVersion(version == null ? "" : version.text())
                     .setDbSizeQuota(engine.config().shownQuotaBytes())
@@ -125,10 +129,12 @@ final class MaintenanceRequests {
         });
     }
 
-    /// @param forPeer whether another member compares the result. A hash that could raise a false alarm is then refused
-    ///     as compacted, which makes that member skip this one.
+    /// Hashes the keys up to a revision.
+    ///
+    /// @param forPeer whether another member compares the result. If so, a hash that could raise a false alarm is
+    ///     refused as compacted, which makes that member skip this one.
     void hashKv(long revision, boolean forPeer, Callback<HashKVResponse> callback) {
-        // Whoever asks for the hash of now learns only from the header when that was.
+        // For the current revision, only the header identifies the revision that was hashed.
         boolean current = revision == 0;
         keyHashes.later(callback, () -> {
             long began = engine.time().nanos();
@@ -157,7 +163,8 @@ final class MaintenanceRequests {
         });
     }
 
-    /// Where there is no room for it, only the client is told: the file is as it was before, and in use.
+    /// Runs a job that writes to the backend. A full disk fails only the request, because the backend is unchanged
+    /// and still usable.
     private void write(String what, Callback<?> callback, BlockingExecutor.Job job) {
         writing.later(callback, () -> {
             try {

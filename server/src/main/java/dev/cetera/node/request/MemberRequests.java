@@ -100,7 +100,7 @@ final class MemberRequests {
                         .build()));
     }
 
-    /// URLs that can't be read would stop members of etcd; so they are refused here, where etcd takes them.
+    /// Updates a member's peer URLs. Unlike etcd, this rejects malformed URLs, because they would crash etcd members.
     void update(Authorizer authorizer, MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
         var urls = new ArrayList<String>();
         try {
@@ -136,7 +136,9 @@ final class MemberRequests {
         return config.clustering().caution() == Caution.STRICT ? judgement.get() : null;
     }
 
-    /// @param beforehand why not, known without asking the other members: so it is told without a quorum, too
+    /// Proposes a membership change unless a local check has rejected it.
+    ///
+    /// @param beforehand the error from the local checks, or null; it is returned even without a quorum
     private void propose(
             Authorizer authorizer,
             @Nullable Refusal beforehand,

@@ -20,7 +20,7 @@ final class PeerVersions {
         this.engine = engine;
     }
 
-    /// Whether every one of them says so.
+    /// Returns whether every other member's report satisfies the predicate.
     CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> what) {
         var all = CompletableFuture.completedFuture(true);
         for (var member : others()) {
@@ -29,7 +29,7 @@ final class PeerVersions {
         return all;
     }
 
-    /// Whether any of them says so.
+    /// Returns whether any other member's report satisfies the predicate.
     CompletableFuture<Boolean> any(Predicate<PeerClient.Versions> what) {
         var any = CompletableFuture.completedFuture(false);
         for (var member : others()) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Submits client requests to an [Engine] and returns typed responses. Thread-safe: stateless.
 final class RaftRequests {
-    /// Of a request whose caller's rights, or another's, change while it is on its way.
+    /// The maximum number of attempts for a request if the auth revision changes while it is in flight.
     private static final int MOST_TRIES = 5;
 
     private final Engine engine;
@@ -27,9 +27,9 @@ final class RaftRequests {
         this.engine = engine;
     }
 
-    /// Proposes a request, if the caller may make it.
+    /// Proposes a request if the caller is authorized.
     ///
-    /// @param type of the response to it
+    /// @param type the response type
     <T extends Message> void propose(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
         var operation = Operations.name(request);
@@ -56,13 +56,13 @@ final class RaftRequests {
         if (Authorization.isLookedAtInTheLog(request)) {
             enter(authorizer, need, callback, then);
         } else {
-            // Nobody would notice later that a right was taken back.
+            // This request is not checked at apply time, so a revoked permission must be detected now.
             enterUpToDate(authorizer, need, callback, then);
         }
     }
 
-    /// Proposes a change of the membership, if the caller may. The log does not even say who wants it, so nobody
-    /// would notice later that a right was taken back.
+    /// Proposes a membership change if the caller is root. A conf change carries no user and is not checked at
+    /// apply time, so the check uses the up-to-date auth state.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
         enterUpToDate(
                 authorizer,
@@ -71,7 +71,9 @@ final class RaftRequests {
                 _ -> engine.proposer().reconfigure(change, callback));
     }
 
-    /// @param authSnapshot under which the caller may make the request
+    /// Proposes an authorized request.
+    ///
+    /// @param authSnapshot the auth state under which the request was authorized
     private <T extends Message> void proposeUnder(
             AuthSnapshot authSnapshot,
             Authorizer authorizer,
@@ -86,7 +88,8 @@ final class RaftRequests {
                     case Outcome.Done<? extends Message>(var response) -> callback.done(type.cast(response));
                     case Outcome.Refused<? extends Message>(var why) -> {
                         if (why == Refusal.OLD_AUTH_REVISION && tries > 1) {
-                            // It has changed nothing. A caller whose rights are those of the moment may try again.
+                            // The request had no effect. Retry; this succeeds if the caller follows the current auth
+                            // revision.
                             propose(authorizer, request, type, tries - 1, callback);
                         } else {
                             callback.refused(why);
@@ -102,10 +105,10 @@ final class RaftRequests {
         });
     }
 
-    /// Goes on if the caller may. What it was given the right to, and somebody was told so, may not be known
-    /// here yet: so nobody is turned away before this member knows all that was acknowledged.
+    /// Runs `then` if the caller is authorized. An acknowledged grant may not be applied locally yet, so a caller
+    /// is denied only after a linearizable read.
     ///
-    /// @param then gets the rights under which the caller may
+    /// @param then receives the auth state under which the caller is authorized
     void enter(
             Authorizer authorizer,
             Function<Authorization, @Nullable Refusal> need,
@@ -119,7 +122,7 @@ final class RaftRequests {
         }
     }
 
-    /// Goes on if the caller may, once this member knows all that was acknowledged.
+    /// Performs a linearizable read, then runs `then` if the caller is authorized.
     void enterUpToDate(
             Authorizer authorizer,
             Function<Authorization, @Nullable Refusal> need,
@@ -136,9 +139,9 @@ final class RaftRequests {
         });
     }
 
-    /// Goes on once everything that was acknowledged before can be read here.
+    /// Runs `then` once every previously acknowledged write is readable locally.
     ///
-    /// @param callback refused when that can't be found out
+    /// @param callback fails if the linearizable read fails
     void afterLinearization(Callback<?> callback, Runnable then) {
         engine.linearize(new Callback<>() {
             @Override

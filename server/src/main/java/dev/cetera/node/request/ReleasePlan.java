@@ -18,10 +18,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Derives the next step of a change of release from the cluster's state and its members' reports.
+/// Derives the next step of a release change from the cluster's state and its members' reports.
 ///
-/// Nothing but the cluster version records progress, so any member can continue after any crash. A *fixed* member is
-/// one that does not follow the cluster version: etcd, or a Cetera that presents only one release.
+/// Only the cluster version records progress, so any member can continue after any crash. A *fixed* member is one that
+/// does not follow the cluster version: etcd, or a Cetera that presents only one release.
 ///
 /// Immutable.
 final class ReleasePlan {
@@ -29,11 +29,11 @@ final class ReleasePlan {
         /// Sets the cluster version. Fixed members cannot evaluate a conditional entry.
         record SetVersion(Version version, boolean conditional) implements Step {}
 
-        /// Enables etcd's downgrade protocol, or with null cancels it.
+        /// Enables etcd's downgrade protocol, or cancels it if the target is null.
         record SetDowngrade(@Nullable Version target) implements Step {}
     }
 
-    /// What a member that responded has reported.
+    /// The report of a member that responded.
     ///
     /// @param newest the highest cluster version at which it can run
     private record Report(Member member, Version release, Version newest, boolean follows, String ready) {
@@ -50,8 +50,10 @@ final class ReleasePlan {
     private final List<String> obstacles = new ArrayList<>();
     private final @Nullable Step step;
 
-    /// @param target a cluster version
-    /// @param responses by member ID; members that did not respond are absent
+    /// Computes the plan.
+    ///
+    /// @param target the target cluster version
+    /// @param responses the reports by member ID; members that did not respond are absent
     ReleasePlan(
             Membership now,
             ConfState conf,
@@ -91,7 +93,8 @@ final class ReleasePlan {
         }
     }
 
-    /// etcd 3.4 and 3.5 can leave a mark that contradicts raft's configuration. From 3.6 on the mark decides who votes.
+    /// Checks a member's learner flag. etcd 3.4 and 3.5 can leave a flag that contradicts raft's configuration, and
+    /// from 3.6 on the flag decides which members vote.
     private void checkLearnerMark(Member member, ConfState conf) {
         if (member.learner() && conf.voters().contains(member.id())) {
             obstacles.add("member " + name(member) + " votes but is listed as a learner; use ceteractl member promote");
@@ -101,7 +104,8 @@ final class ReleasePlan {
         }
     }
 
-    /// Open connections outlive the change, so an unfit certificate would cost the quorum only at a later restart.
+    /// Checks that peers will accept a member's certificate. Open connections outlive the change, so an unsuitable
+    /// certificate would break the quorum only at a later restart.
     private void checkPeerCertificate(Member member, @Nullable Versions response) {
         boolean dialsWithTls = now.members().stream()
                 .filter(other -> other.id() != member.id())
@@ -139,7 +143,7 @@ final class ReleasePlan {
         return isBelow(current, next) ? new Step.SetVersion(next, fixed().isEmpty()) : null;
     }
 
-    /// The highest version up to the target that all reporting members support.
+    /// Returns the highest version up to the target that all reporting members support.
     private Version reachable() {
         var limits = new ArrayList<>(reports.stream().map(Report::newest).toList());
         limits.add(target);
@@ -158,7 +162,7 @@ final class ReleasePlan {
         };
     }
 
-    /// Null if the change is complete, impossible, or waiting for members.
+    /// Returns the next step, or null if the change is complete, impossible, or waiting for members.
     @Nullable
     Step step() {
         return step;

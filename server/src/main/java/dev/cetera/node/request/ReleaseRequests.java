@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Handles the call behind `ceteractl cluster upgrade` and `downgrade`: each call takes at most one step of the
-/// [ReleasePlan]. Any voter can serve it, under a leader of either program. Thread-safe: stateless.
+/// [ReleasePlan]. Any voter can serve it, whether the leader runs etcd or Cetera. Thread-safe: stateless.
 final class ReleaseRequests {
     private static final Log LOG = Log.of("etcdserver");
 
@@ -67,7 +67,7 @@ final class ReleaseRequests {
         propose(step, now, response, callback);
     }
 
-    /// A precondition that fails is no error: the caller's next call finds out why.
+    /// Proposes a step. A failed precondition is not an error: the client's next call reports the cause.
     private void propose(
             ReleasePlan.Step step,
             Membership now,

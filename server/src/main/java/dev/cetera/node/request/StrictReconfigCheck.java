@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param members the membership as of the last applied entry
 /// @param self the member that runs the check, which always counts as connected
-/// @param activeSince since when another member has been continuously reachable, on the clock of `nowNanos`
+/// @param activeSince the time since which a peer has been continuously reachable, on the clock of `nowNanos`
 record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos) {
-    /// A connection counts only when it has held this long.
+    /// The time for which a connection must have been up before it counts.
     static final long STEADY_NANOS = 5_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
     private static final Log CLUSTER_LOG = Log.of("etcdserver/membership");
 
-    /// Why `added` must not be added now; null if it may.
+    /// Returns why `added` must not be added now, or null if it is allowed.
     ///
     /// @param release the release that this member presents
     @Nullable
@@ -56,8 +56,8 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         return restoring || quorumStarted("add", started, size);
     }
 
-    /// Why a learner must not be promoted now; null if it may. Unlike etcd, this rejects a learner that is down: it
-    /// may still have most of the log, and the new quorum may depend on its vote.
+    /// Returns why a learner must not be promoted now, or null if it is allowed. Unlike etcd, this rejects a
+    /// learner that is down: it may still have most of the log, and the new quorum may depend on its vote.
     @Nullable
     Refusal promote(long learner) {
         if (activeSince.apply(learner).isEmpty()) {
@@ -71,7 +71,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         return null;
     }
 
-    /// Why a member must not be removed now; null if it may.
+    /// Returns why a member must not be removed now, or null if it is allowed.
     @Nullable
     Refusal remove(long id) {
         var member = members.member(id);
@@ -84,7 +84,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
             return Refusal.TOO_FEW_STARTED;
         }
         if (id != self && activeSince.apply(id).isEmpty()) {
-            // It is down, so the quorum does without it already.
+            // The member is down, so it does not contribute to the active quorum.
             return null;
         }
         var voters = voters();
@@ -125,7 +125,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         return since.isPresent() && nowNanos - since.getAsLong() > STEADY_NANOS;
     }
 
-    /// As Go prints the structure.
+    /// Formats a member the way Go prints etcd's struct.
     private static String described(Member member) {
         return "{ID:" + MemberId.text(member.id()) + " RaftAttributes:{PeerURLs:["
                 + String.join(" ", member.peerUrls()) + "]} Attributes:{Name:" + member.name() + " ClientURLs:["

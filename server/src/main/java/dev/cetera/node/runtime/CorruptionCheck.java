@@ -46,7 +46,7 @@ public final class CorruptionCheck {
 
     /// The local operations that a check needs.
     interface LocalState {
-        /// Hashes the keys as of the newest revision, which takes a while, on another thread.
+        /// Hashes the keys at the current revision. This is slow, so it runs on another thread.
         void hash(Callback<KvHash> callback);
 
         /// Returns the hashes of the compactions after a revision, newest first.
@@ -56,12 +56,12 @@ public final class CorruptionCheck {
 
         boolean leads();
 
-        /// Whether a member may run a release with this feature although the cluster version lacks it.
+        /// Returns whether a member may run a release with this feature although the cluster version lacks it.
         default boolean anyMemberMayHave(Feature feature) {
             return false;
         }
 
-        /// Has an alarm raised for a member, if it can be done.
+        /// Proposes a CORRUPT alarm for a member, on a best-effort basis.
         void raiseCorrupt(long member);
     }
 
@@ -78,9 +78,9 @@ public final class CorruptionCheck {
         this.timeoutNanos = config.requestTimeoutNanos();
     }
 
-    /// Of the keys of a member.
+    /// Creates the check for an engine's keys.
     ///
-    /// @param work for the hashing
+    /// @param work the executor that computes hashes
     public static CorruptionCheck of(Engine engine, BlockingExecutor work) {
         var self = new LocalHasher(engine, work);
         return new CorruptionCheck(engine.memberId(), engine::membership, engine.peers(), self, engine.config());
@@ -92,10 +92,10 @@ public final class CorruptionCheck {
             @Nullable HashKVResponse hash,
             @Nullable PeerException failure) {}
 
-    // ---- before it serves ----
+    // Initial check
 
-    /// Fails with a [StartException] when the keys differ from another member's as of the same revision and
-    /// compaction. Members that can't be asked, or can't tell, are passed over.
+    /// Fails with a [StartException] if the local hash differs from a peer's at the same revision and compact
+    /// revision. Skips peers that are unreachable or cannot hash that revision.
     public CompletableFuture<Void> initial() {
         LOG.info(id(memberId) + " starting initial corruption check with timeout " + GoDuration.text(timeoutNanos)
                 + "...");
@@ -149,9 +149,9 @@ public final class CorruptionCheck {
                 + why.text() + "\")");
     }
 
-    // ---- while it leads ----
+    // Periodic check on the leader
 
-    /// One comparison, unless another member leads or the last one is not over.
+    /// Runs one comparison, unless this member is not the leader or the previous comparison is still running.
     public void round() {
         if (!localState.leads() || !running.compareAndSet(false, true)) {
             return;
@@ -171,7 +171,7 @@ public final class CorruptionCheck {
                 });
     }
 
-    /// The alarm is raised for the first member that is found, and for no other in this round.
+    /// Compares the hashes, and raises the alarm for at most one member per round: the first with a mismatch.
     private void compare(KvHash before, KvHash after, List<PeerHash> all) {
         var suspects = new ArrayList<Long>();
         if (after.hash() != before.hash()
@@ -221,10 +221,10 @@ public final class CorruptionCheck {
                         || localState.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED));
     }
 
-    // ---- compaction hashes ----
+    // Compaction hashes
 
-    /// Compares the compaction hashes that not all members have confirmed, unless another member leads or the last
-    /// comparison is not over.
+    /// Compares the compaction hashes that not all members have confirmed, unless this member is not the leader or
+    /// the previous comparison is still running.
     public void compactionRound() {
         if (localState.leads() && comparingCompactions.compareAndSet(false, true)) {
             var _ = compareCompactions(localState.compactionHashes(agreedCompaction))
@@ -232,7 +232,7 @@ public final class CorruptionCheck {
         }
     }
 
-    /// Goes back from the newest compaction until one shows a mismatch or all members confirm one.
+    /// Compares compactions from newest to oldest, until one shows a mismatch or all members confirm one.
     private CompletableFuture<Void> compareCompactions(List<KvHash> newestFirst) {
         if (newestFirst.isEmpty()) {
             LOG.info("finished compaction hash check");
@@ -274,7 +274,7 @@ public final class CorruptionCheck {
         return true;
     }
 
-    // ---- how it is asked ----
+    // Fetching hashes
 
     private CompletableFuture<KvHash> ownHash() {
         var hash = new CompletableFuture<KvHash>();
@@ -302,7 +302,7 @@ public final class CorruptionCheck {
         };
     }
 
-    /// All other members, at once. Each answers or fails within a bounded time.
+    /// Fetches the hashes of all other members concurrently. Each request completes within a bounded time.
     private CompletableFuture<List<PeerHash>> ask(long revision) {
         var others = members.get().members().stream()
                 .filter(member -> member.id() != memberId && !member.peerUrls().isEmpty())
@@ -318,7 +318,7 @@ public final class CorruptionCheck {
         });
     }
 
-    /// A failure is that of the last URL that was tried.
+    /// Logs a failed hash request. The failure is from the last URL that was tried.
     private void tellFailure(PeerHash peerHash, long revision) {
         var failure = peerHash.failure();
         if (failure != null) {

@@ -27,13 +27,15 @@ public final class LeadershipHandover {
     private final TimeSource time;
     private final long timeoutNanos;
 
-    /// Whether it has run: then it has been said why there is nothing to hand on.
+    /// Whether [#run] has been called before. The reason for skipping the transfer is logged only the first time.
     private boolean again;
 
-    /// Who was to take over the last time, 0 for nobody.
+    /// The previous transferee, or 0 for none.
     private long tried;
 
-    /// @param timeoutNanos how long the transfer may take
+    /// Creates the handover.
+    ///
+    /// @param timeoutNanos the timeout of the transfer
     public LeadershipHandover(Engine engine, RaftTransport transport, TimeSource time, long timeoutNanos) {
         this.engine = engine;
         this.transport = transport;
@@ -41,8 +43,8 @@ public final class LeadershipHandover {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /// Blocks until another member leads, or that has taken too long. To be run again where leadership may have
-    /// come back.
+    /// Blocks until another member is the leader or the transfer times out. May be called again if this member
+    /// could have regained leadership.
     public void run() throws InterruptedException {
         if (engine.status().role() != Role.LEADER) {
             skipped("stopping non-leader member");
@@ -68,8 +70,8 @@ public final class LeadershipHandover {
         }
     }
 
-    /// Of the voters, the one that could be reached for the longest time is the one to trust, unless it has just
-    /// failed to take over.
+    /// Returns the voter that has been connected the longest. The previous transferee is chosen only if there is no
+    /// other.
     private OptionalLong longestConnected() {
         long now = time.nanos();
         return engine.membership().members().stream()
@@ -85,7 +87,7 @@ public final class LeadershipHandover {
 
     private void transfer(long successor) throws InterruptedException {
         tried = successor;
-        // Why it failed; empty when it did not.
+        // Completes with the error message, or an empty string on success.
         var failure = new CompletableFuture<String>();
         engine.transferLeader(successor, new Callback<>() {
             @Override

@@ -27,16 +27,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// Thread-safe.
 public final class MemberRuntime implements AutoCloseable {
-    /// How often what was applied goes to the backend file, as in etcd.
+    /// The backend commit interval, as in etcd.
     private static final long COMMIT_MILLIS = 100;
 
-    /// How often expired leases and requests are looked for, as in etcd.
+    /// The interval between checks for expired leases and requests, as in etcd.
     private static final long SWEEP_MILLIS = 500;
 
-    /// How often old files are deleted, as in etcd.
+    /// The interval between purges of old files, as in etcd.
     private static final long PURGE_MILLIS = 30_000;
 
-    /// Between two pieces of a compaction, so that the disk is there for others too.
+    /// The pause between two compaction steps, which leaves disk time for other I/O.
     private static final long COMPACTION_PAUSE_MILLIS = 10;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -50,14 +50,14 @@ public final class MemberRuntime implements AutoCloseable {
     private final CompletableFuture<Void> published = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /// Opens the data directory and starts to work on it. The member may serve once [#published] is complete.
+    /// Opens the data directory and starts the member. It may serve clients once [#published] completes.
     ///
-    /// @param watchers told of every change, in order, on the thread that applies; must not block
-    /// @param around   by the system's time. Who is told there that the member can't go on (a failed sync, a
-    ///                 damaged file, a bug of ours) must end the process at once, without [#close]; who is told
-    ///                 that it was removed must close it. What the member's own threads do is set here
-    /// @throws StartException when the directory or the flags don't allow a start
-    /// @throws IOException    when the disk fails or a file is damaged
+    /// @param watchers notified of every change, in order, on the apply thread; must not block
+    /// @param around the environment, with the system clock. Its fatal handler (failed sync, corrupt file, bug)
+    ///     must exit the process at once, without [#close]; its removal handler must close the member. The hooks
+    ///     that use the member's own threads are set by this method
+    /// @throws StartException if the directory or the flags do not allow a start
+    /// @throws IOException if the disk fails or a file is corrupt
     public static MemberRuntime start(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
             throws IOException {
         boolean restarts = Wal.exists(disk, config.logDir());
@@ -80,7 +80,7 @@ public final class MemberRuntime implements AutoCloseable {
         }
     }
 
-    /// Blocks, as nothing is served before the answer is known.
+    /// Waits for the initial corruption check, because nothing may be served before it passes.
     private static void await(CompletableFuture<Void> check) throws IOException {
         try {
             check.join();
@@ -132,7 +132,7 @@ public final class MemberRuntime implements AutoCloseable {
         }
     }
 
-    /// The value of a duration flag for which 0 selects a default.
+    /// Returns the value of a duration flag, or `fallback` if it is 0.
     private static long millis(MemberConfig config, String flag, long fallback) {
         var given = config.settings().duration(flag);
         return given.isPositive() ? Math.max(1, given.toMillis()) : fallback;
@@ -142,24 +142,22 @@ public final class MemberRuntime implements AutoCloseable {
         engine.compactMore();
     }
 
-    /// Where clients' requests go.
+    /// Returns the entry point for client requests.
     public Node node() {
         return localNode;
     }
 
-    /// Where other members' messages go.
+    /// Returns the receiver of peer messages.
     public RaftReceiver inbound() {
         return engine;
     }
 
-    /// Whoever works for this member, and can't go on, says so here; the member stops as if it had failed
-    /// itself.
+    /// Reports a fatal error in a component that serves this member. The member stops as if it had failed itself.
     public void fail(Throwable why) {
         engine.fail(why);
     }
 
-    /// Completes when the member's name and URLs have gone through the log, which is when it may serve
-    /// clients.
+    /// Completes when the member's name and URLs are published through raft. It may then serve clients.
     public CompletableFuture<Void> published() {
         return published.copy();
     }
@@ -169,7 +167,7 @@ public final class MemberRuntime implements AutoCloseable {
         return engine.diverged();
     }
 
-    /// The keys and their history, for watchers.
+    /// Returns the MVCC store, for watchers.
     public Store store() {
         return store;
     }
@@ -183,7 +181,7 @@ public final class MemberRuntime implements AutoCloseable {
         return engine.growthRefusals();
     }
 
-    /// Figures that are asked for instead of told.
+    /// Returns the metrics that are polled instead of reported through events.
     public Stats figures() {
         var status = engine.status();
         return new Stats(status.commit(), engine.appliedIndex(), engine.proposalsWaiting(), engine.walBytesWritten());
@@ -197,18 +195,18 @@ public final class MemberRuntime implements AutoCloseable {
     /// @param walBytes the bytes written to the WAL since startup
     public record Stats(long committed, long applied, long pending, long walBytes) {}
 
-    /// The file that holds what was applied.
+    /// Returns the backend.
     public dev.cetera.schema.Backend backend() {
         return engine.machine().backend();
     }
 
-    /// Hands leadership on, if this member has it and another one can take it. To be called before [#close],
-    /// while the others can still be reached; blocks no longer than a request may take.
+    /// Transfers leadership if this member is the leader and another can take over. Call it before [#close], while
+    /// peers are still reachable. Blocks for at most the request timeout.
     public void handOver() throws InterruptedException {
         leadershipHandover.run();
     }
 
-    /// Refuses what is outstanding, lets the loops end and closes the files with all that was applied in them.
+    /// Fails pending requests, stops the loops, commits all applied changes and closes the files.
     @Override
     public void close() throws IOException {
         if (!closed.compareAndSet(false, true)) {
@@ -219,7 +217,7 @@ public final class MemberRuntime implements AutoCloseable {
         workers.close();
         boolean interrupted = false;
         for (var loop : engine.loops()) {
-            // Whoever hurries us can't make it safe to close a file that a loop is writing.
+            // Wait even if interrupted: closing a file that a loop is writing is never safe.
             interrupted |= stop(loop);
         }
         try {

@@ -34,7 +34,7 @@ final class StartupMaintenance {
             if (!backend.isWritable()) {
                 throw full;
             }
-            // The old file is intact, and a member that serves lets the operator free space in it.
+            // The old file is intact, and the operator can free space in it only if the member starts.
             LOG.warning("failed to defragment " + backend.path() + " (" + full.getMessage() + ")");
         }
     }

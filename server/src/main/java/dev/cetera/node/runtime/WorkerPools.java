@@ -17,20 +17,20 @@ import java.util.function.Consumer;
 ///
 /// Thread-safe.
 final class WorkerPools {
-    /// Long reads that may wait for a worker; their clients are told to come back later beyond it.
+    /// The queue limit for long reads. Further ones are rejected with `TOO_MANY_REQUESTS`.
     private static final int MAX_WAITING = 10_000;
 
-    /// Passwords that may wait for each thread that checks them.
+    /// The queue limit for password operations, per hashing thread.
     private static final int MAX_PASSWORDS_WAITING = 64;
 
-    /// Maintenance that may wait for the one at hand, which takes as long as the backend file is large.
+    /// The queue limit for maintenance operations, each of which takes time proportional to the backend's size.
     private static final int MAX_MAINTENANCE_WAITING = 16;
 
-    /// Hashes of all keys that may wait for the one at hand. When a cluster starts, all other members may ask at
-    /// once; but those of clients that have given up are made all the same.
+    /// The queue limit for key hashes. It must allow a request from every peer at cluster start, but stays small
+    /// because a queued hash is computed even if its client has given up.
     private static final int MAX_KEY_HASHES_WAITING = 8;
 
-    /// Long reads may still end when the member stops.
+    /// How long shutdown waits for long operations to finish.
     private static final long END_SECONDS = 10;
 
     private final ExecutorService workers;
@@ -43,13 +43,15 @@ final class WorkerPools {
     private final BlockingExecutor maintenance;
     private final BlockingExecutor keyHashes;
 
-    /// @param fatal told what makes it unsafe to go on
+    /// Creates the pools.
+    ///
+    /// @param fatal called with an error after which the member cannot safely continue
     WorkerPools(Consumer<Throwable> fatal) {
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
         workers = new ThreadPoolExecutor(
                 threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), named("worker"));
         executor = new BlockingExecutor(workers, fatal);
-        // Each takes a core for tens of milliseconds: half of them is enough, for a line of a few seconds.
+        // A hash occupies a core for tens of milliseconds. Half of the cores drain a full queue in a few seconds.
         int hashing = Math.max(1, threads / 2);
         hashers = new ThreadPoolExecutor(
                 hashing,
@@ -59,14 +61,14 @@ final class WorkerPools {
                 new ArrayBlockingQueue<>(hashing * MAX_PASSWORDS_WAITING),
                 named("password"));
         passwords = new BlockingExecutor(hashers, fatal);
-        // Only one at a time can write to the backend file: more threads would wait for each other.
+        // The backend has a single writer, so more threads would only block each other.
         maintainer = new ThreadPoolExecutor(
                 1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_MAINTENANCE_WAITING), named("maintenance"));
         maintenance = new BlockingExecutor(maintainer, fatal);
         keyHasher = new ThreadPoolExecutor(
                 1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_KEY_HASHES_WAITING), named("hash"));
         keyHashes = new BlockingExecutor(keyHasher, fatal);
-        // Bounded by the readers that may wait: a round of them is one task.
+        // The limit on waiting reads bounds this queue: each round of reads is one task.
         readers = new ThreadPoolExecutor(
                 threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("read"));
     }
@@ -75,7 +77,7 @@ final class WorkerPools {
         return Thread.ofPlatform().name(name + "-", 0).daemon(true).factory();
     }
 
-    /// For what follows a linearizable read.
+    /// Returns the executor that continues linearizable reads.
     Executor readers() {
         return readers;
     }
@@ -84,22 +86,23 @@ final class WorkerPools {
         return executor;
     }
 
-    /// For passwords: whoever tries many of them takes no reader's place.
+    /// Returns the executor for passwords. It is separate, so that a flood of logins cannot delay reads.
     BlockingExecutor passwords() {
         return passwords;
     }
 
-    /// For what writes to the backend file: whoever waits for a defragmentation takes no reader's place.
+    /// Returns the executor for backend writes. It is separate, so that waiting for a defragmentation cannot delay
+    /// reads.
     BlockingExecutor maintenance() {
         return maintenance;
     }
 
-    /// For hashes of all keys: with a large database one takes a minute, and no reader's place.
+    /// Returns the executor for key hashes. It is separate, because hashing a large database takes a minute.
     BlockingExecutor keyHashes() {
         return keyHashes;
     }
 
-    /// Takes nothing more.
+    /// Stops accepting jobs.
     void close() {
         executor.close();
         passwords.close();
@@ -112,9 +115,9 @@ final class WorkerPools {
         readers.shutdown();
     }
 
-    /// Waits for what is still running, for a while.
+    /// Waits a bounded time for running jobs to finish.
     ///
-    /// @return false when something still is
+    /// @return false if a job is still running
     boolean awaitEnd() throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
         boolean ended = true;

@@ -19,8 +19,10 @@ public final class BackendSnapshotSource implements SnapshotSource {
     private long position;
     private boolean read;
 
-    /// @param whenRead told the size when all of it was read
-    /// @param fatal    told what keeps it from being read; the member must stop then, as for any other page
+    /// Creates a source that owns `file`.
+    ///
+    /// @param whenRead receives the size once the whole image has been read
+    /// @param fatal receives a read error, which stops the member like any other unreadable page
     public BackendSnapshotSource(Snapshot file, LongConsumer whenRead, Consumer<Throwable> fatal) {
         this.file = file;
         this.whenRead = whenRead;
@@ -52,7 +54,7 @@ public final class BackendSnapshotSource implements SnapshotSource {
         return length;
     }
 
-    /// The file is mapped: a page that the disk can't read is an [InternalError] here, not an exception.
+    /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
     private int readPiece(int most) {
         try {
             return file.readCopy(position, piece, 0, most);

@@ -14,7 +14,7 @@ import dev.cetera.raft.Role;
 public final class LogRetention {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// How long a leader keeps entries that must go, for followers that would otherwise need the whole backend.
+    /// How long a leader delays a forced truncation for followers that would otherwise need a full snapshot.
     private static final long GRACE_NANOS = 5_000_000_000L;
 
     private final LogLimits limits;
@@ -30,7 +30,7 @@ public final class LogRetention {
         this.time = time;
     }
 
-    /// Lets go of what no member will ask for, before the collector takes it for something that stays.
+    /// Drops the entries that no member needs, before the garbage collector promotes them to the old generation.
     public void trim(Raft raft) {
         if (raft.firstIndex() > truncateIndex) {
             raft.compactReplicated(limits.catchUpEntries());
@@ -41,13 +41,13 @@ public final class LogRetention {
         }
     }
 
-    /// Makes [#trim] drop all entries up to `index`, whatever the limits are.
+    /// Makes [#trim] drop all entries up to `index`, regardless of the limits.
     public void truncate(long index) {
         truncateIndex = index;
         truncateDeadlineNanos = time.nanos() + GRACE_NANOS;
     }
 
-    /// Lets go of what a snapshot at `index` makes dispensable.
+    /// Compacts the raft log after a snapshot at `index`.
     public void cut(Raft raft, long index) {
         if (pendingSnapshots.holdTheLog(time.nanos()) && raft.logBytes() < limits.mostHeldBytes()) {
             LOG.info("skip compaction since there is an inflight snapshot");

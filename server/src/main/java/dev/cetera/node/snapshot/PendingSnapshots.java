@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its own lock, which is held only briefly.
 public final class PendingSnapshots {
-    /// As in etcd. A cluster has few members, and raft asks for one snapshot each.
+    /// The queue limit, as in etcd. Raft requests at most one snapshot per member, and clusters are small.
     static final int MAX_WAITING = 16;
 
-    /// As in etcd.
+    /// How long the raft log is retained after a snapshot is delivered, as in etcd.
     static final long HELD_AFTER_NANOS = 30_000_000_000L;
 
     @GuardedBy("this")
@@ -26,11 +26,11 @@ public final class PendingSnapshots {
     @GuardedBy("this")
     private int underWay;
 
-    /// When each of those that arrived stops to count, the first one first.
+    /// The retention deadlines of delivered snapshots, earliest first.
     @GuardedBy("this")
     private final ArrayDeque<Long> arrived = new ArrayDeque<>();
 
-    /// Takes a request in; false when too many wait, and raft must be told that it failed.
+    /// Queues a request. Returns false if the queue is full, in which case the caller must report the failure to raft.
     public synchronized boolean add(Message.InstallSnapshot request) {
         if (waiting.size() >= MAX_WAITING) {
             return false;
@@ -39,8 +39,8 @@ public final class PendingSnapshots {
         return true;
     }
 
-    /// The next one to make; null when there is none, or one is being made. Each one that is answered must be
-    /// followed by [#made].
+    /// Returns the next snapshot to create, or null if there is none or one is being created. The caller must call
+    /// [#made] after each non-null result.
     public synchronized Message.@Nullable InstallSnapshot next() {
         if (making) {
             return null;
@@ -50,17 +50,17 @@ public final class PendingSnapshots {
         return next;
     }
 
-    /// The one at hand is made, or was given up.
+    /// Records that the current snapshot was created or abandoned.
     public synchronized void made() {
         making = false;
     }
 
-    /// One is handed to the [dev.cetera.node.spi.RaftTransport].
+    /// Records that a snapshot was passed to the [dev.cetera.node.spi.RaftTransport].
     public synchronized void left() {
         underWay++;
     }
 
-    /// The link has reported.
+    /// Records the outcome that the transport reported for a snapshot.
     public synchronized void ended(boolean delivered, long nowNanos) {
         underWay--;
         if (delivered) {
@@ -68,12 +68,12 @@ public final class PendingSnapshots {
         }
     }
 
-    /// Snapshots that wait to be made, are being made, or are on their way.
+    /// Returns the number of snapshots that are queued, being created or in flight.
     public synchronized int unsettled() {
         return waiting.size() + (making ? 1 : 0) + underWay;
     }
 
-    /// Whether the log must not be cut now.
+    /// Returns whether the raft log must not be compacted now.
     synchronized boolean holdTheLog(long nowNanos) {
         while (!arrived.isEmpty() && nowNanos - arrived.peek() >= 0) {
             arrived.remove();

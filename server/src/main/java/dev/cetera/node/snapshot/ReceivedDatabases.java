@@ -27,23 +27,23 @@ import java.util.function.Predicate;
 public final class ReceivedDatabases {
     /// The outcome of a snapshot message.
     public enum Disposition {
-        /// Raft goes on from it; the file is needed until it is installed.
+        /// Raft accepted the snapshot; the file is needed until it is installed.
         TAKEN,
-        /// Raft has no use for it.
+        /// Raft ignored the snapshot.
         IGNORED,
-        /// The file is in its place now.
+        /// The file has replaced the backend.
         INSTALLED
     }
 
-    /// Two, as at a change of leaders; each may fill the disk.
+    /// The maximum number of concurrent downloads. Two can overlap in a leader change, and each may fill the disk.
     static final int MAX_AT_ONCE = 2;
 
     private static final Log SNAP_LOG = Log.of("snap");
 
     private static final class Use {
-        /// Messages that raft has not looked at.
+        /// The number of messages that raft has not processed yet.
         int unsettled;
-        /// Messages that raft goes on from, not yet installed.
+        /// The number of messages that raft accepted and whose snapshot is not yet installed.
         int taken;
 
         boolean isOver() {
@@ -64,7 +64,9 @@ public final class ReceivedDatabases {
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
 
-    /// @param raft takes a message whose database is there, or answers that it can't now
+    /// Creates the manager.
+    ///
+    /// @param raft passes a message to raft once its database is stored; returns false if raft cannot accept it
     public ReceivedDatabases(
             Disk disk,
             Snapshots snapshots,
@@ -78,7 +80,7 @@ public final class ReceivedDatabases {
         this.raft = raft;
     }
 
-    /// As [RaftReceiver#receiveSnapshot].
+    /// Starts receiving a database; see [RaftReceiver#receiveSnapshot].
     public RaftReceiver.SnapshotSink open(Message.InstallSnapshot message) throws IOException {
         begin();
         boolean begun = false;
@@ -105,8 +107,8 @@ public final class ReceivedDatabases {
         arriving--;
     }
 
-    /// Deletes the file of a message, and older ones after an installation, unless another message needs them.
-    /// May wait for the disk.
+    /// Records a message's outcome and deletes its file, and after an installation all older files, unless another
+    /// message needs them. May block on the disk.
     public synchronized void settled(long index, Disposition disposition) {
         var use = uses.computeIfAbsent(index, _ -> new Use());
         switch (disposition) {
@@ -122,13 +124,14 @@ public final class ReceivedDatabases {
                 other == index || (disposition == Disposition.INSTALLED && Long.compareUnsigned(other, index) < 0));
     }
 
-    /// Raft may have gone on from an older one a moment before, which is not installed any more then.
+    /// Releases the accepted snapshots up to `index`. Raft may have accepted an older one just before, which is
+    /// then never installed.
     @GuardedBy("this")
     private void forgetTakenUpTo(long index) {
         uses.forEach((other, use) -> use.taken = Long.compareUnsigned(other, index) <= 0 ? 0 : use.taken);
     }
 
-    /// A snapshot of this index is on disk, and databases that came with older ones are of no use any more.
+    /// Deletes the databases older than a snapshot that is now on disk.
     public synchronized void supersede(long index) {
         delete(other -> Long.compareUnsigned(other, index) < 0);
     }
@@ -138,7 +141,7 @@ public final class ReceivedDatabases {
         try {
             snapshots.deleteDatabases(index -> indexes.test(index) && !isUsed(index));
         } catch (IOException failed) {
-            // It only takes space, and the next start tries again.
+            // The file only wastes space, and the next start retries the deletion.
             SNAP_LOG.warning("failed to delete a database snapshot (" + failed.getMessage() + ")");
         }
     }

@@ -75,7 +75,7 @@ public final class NodeEnvironment {
         return other;
     }
 
-    /// Sets where the member keeps the release that it presents. It is exact from the end of the bootstrap on.
+    /// Sets the holder of the release that the member presents. Its value is accurate once bootstrap has finished.
     public NodeEnvironment withRelease(PresentedRelease presented) {
         return with(other -> other.release = presented);
     }

@@ -10,50 +10,50 @@ public interface NodeMetrics {
 
     default void backendCommitted(long nanos) {}
 
-    /// A snapshot file was encoded and written.
+    /// Records that a snapshot file was encoded and written.
     default void snapshotSaved(long encodingNanos, long nanos) {}
 
-    /// A database snapshot from another member was received and synced to disk.
+    /// Records that a database snapshot from another member was received and synced to disk.
     default void databaseReceived(long syncNanos, long nanos) {}
 
     default void defragmented(long nanos) {}
 
     default void hashed(long nanos) {}
 
-    /// The keys were hashed up to a revision.
+    /// Records that the keys were hashed up to a revision.
     default void hashedKeys(long nanos) {}
 
-    /// A client's range was read.
+    /// Records a client's range read.
     default void ranged() {}
 
-    /// A client's transaction was read.
+    /// Records a client's read-only transaction.
     default void transacted(int ranges) {}
 
-    /// A request was logged as slow.
+    /// Records that a request was logged as slow.
     default void requestSlow() {}
 
-    /// A compaction removed old revisions from the in-memory index.
+    /// Records that a compaction removed old revisions from the in-memory index.
     default void indexCompacted(long nanos) {}
 
-    /// One batch of a backend compaction finished.
+    /// Records one batch of a backend compaction.
     default void compactionPaused(long nanos) {}
 
-    /// A compaction of the backend file ended.
+    /// Records the end of a backend compaction.
     default void compacted(long keys, long nanos) {}
 
-    /// Records were written to the WAL, before their sync.
+    /// Records a WAL write, excluding its sync.
     default void walWritten(long nanos) {}
 
-    /// A defragmentation started or ended.
+    /// Records the start or end of a defragmentation.
     default void defragmenting(boolean underWay) {}
 
-    /// An entry was applied.
+    /// Records that an entry was applied.
     default void requestApplied(String operation, boolean success, long nanos) {}
 
-    /// A client's proposal or read ended.
+    /// Records the completion of a client's proposal or read.
     default void requestCompleted(String operation, boolean success, long nanos) {}
 
-    /// A range was read from the store; the wait for the read index is not included.
+    /// Records a range read from the store, excluding the wait for the read index.
     default void rangeRead(boolean success, long nanos) {}
 
     default void leaseGranted(long ttlSeconds) {}
@@ -66,21 +66,21 @@ public interface NodeMetrics {
 
     default void proposalFailed() {}
 
-    /// This member promoted a learner as the leader.
+    /// Records that this member promoted a learner as the leader.
     default void learnerPromoted() {}
 
-    /// A promotion failed while this member was the leader.
+    /// Records that a promotion failed while this member was the leader.
     default void learnerPromotionFailed(String reason) {}
 
     default void leaseExpired() {}
 
-    /// The leader sent a heartbeat late.
+    /// Records that the leader sent a heartbeat late.
     default void heartbeatLate() {}
 
-    /// The installation of a snapshot from another member started or finished.
+    /// Records the start or end of the installation of a received snapshot.
     default void installing(boolean underWay) {}
 
-    /// A read index round of [dev.cetera.node.raft.LinearizableReads] was slow or timed out.
+    /// Records that a ReadIndex round of [dev.cetera.node.raft.LinearizableReads] was slow or timed out.
     default void readIndexSlow() {}
 
     default void readIndexFailed() {}

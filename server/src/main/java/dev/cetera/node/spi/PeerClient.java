@@ -28,14 +28,14 @@ public interface PeerClient {
             Refusal.INVALID_TOKEN,
             Refusal.PERMISSION_DENIED);
 
-    /// What a member says of itself.
+    /// The versions that a member reports.
     ///
-    /// @param server  its release, such as `3.3.27`
-    /// @param cluster the cluster's version, such as `3.3.0`, or `not_decided`
-    /// @param program `cetera`; empty for one of etcd, which does not say
-    /// @param newest  the newest release that it can present; empty if it presents only `server`
-    /// @param ready   the cluster version for which etcd can take over its directory; empty if none or unknown
-    /// @param peersEtcd the lowest release that it knows of its etcd peers; empty if it knows none
+    /// @param server its release, such as `3.3.27`
+    /// @param cluster the cluster version, such as `3.3.0`, or `not_decided`
+    /// @param program `cetera`; empty for etcd, which does not report it
+    /// @param newest the newest release that it can present; empty if it presents only `server`
+    /// @param ready the cluster version for which etcd can take over its directory; empty if none or unknown
+    /// @param peersEtcd the lowest known release of its etcd peers; empty if it knows none
     /// @param certificateRejection its [PeerClient#certificateRejection], at releases that require no certificate
     record Versions(
             String server,
@@ -66,39 +66,39 @@ public interface PeerClient {
                     peersEtcd == null ? "" : peersEtcd.text());
         }
 
-        /// Of a member that presents one release.
+        /// Creates the report of a member that presents only one release.
         public Versions(String server, String cluster, String program) {
             this(server, cluster, program, "", "", "");
         }
 
-        /// Of a member of etcd.
+        /// Creates the report of an etcd member.
         public Versions(String server, String cluster) {
             this(server, cluster, "");
         }
 
-        /// Its release if it is a member of etcd; else null.
+        /// Returns the member's release if it runs etcd, and null otherwise.
         public @Nullable Version etcdRelease() {
             return program.isEmpty() && !followsCluster() ? Version.parse(server) : null;
         }
 
-        /// Whether it changes its release with the cluster version.
+        /// Returns whether the member changes its release with the cluster version.
         public boolean followsCluster() {
             return !newest.isEmpty();
         }
 
-        /// Whether it takes a password that is hashed already.
+        /// Returns whether the member accepts a pre-hashed password.
         public boolean takesHashes() {
             return program.equals(OURS);
         }
 
-        /// Whether it forgets leases with a negative id, and that with the largest, each time that it starts.
+        /// Returns whether the member loses leases with a negative ID or the maximum ID on every restart.
         public boolean forgetsLeases() {
             var release = Version.parse(server);
             return !program.equals(OURS) && release != null && !Feature.ALL_LEASE_IDS_RESTORED.in(release);
         }
 
-        /// Whether it takes a permission for no key at all. Later releases of etcd 3.4 refuse one when they apply
-        /// it, and the revision of their rights stays behind ours.
+        /// Returns whether the member accepts a permission with an empty key range. Later etcd 3.4 releases
+        /// reject one at apply time, so their auth revision would fall behind ours.
         public boolean takesPermissionsWithoutKeys() {
             return Feature.EMPTY_PERMISSION_RANGE.in(Version.parse(server));
         }
@@ -135,7 +135,7 @@ public interface PeerClient {
     /// @param revision the revision to hash up to, or 0 for the member's current revision
     CompletableFuture<HashKVResponse> hashKv(Member member, long revision);
 
-    /// Fetches how far a member has applied the log. For etcd, the three values may be of slightly different moments.
+    /// Fetches a member's applied index and revisions. etcd does not report the three values atomically.
     default CompletableFuture<Progress> progress(Member member) {
         return CompletableFuture.failedFuture(new PeerException("this client cannot fetch a member's progress"));
     }

@@ -20,6 +20,8 @@ public final class PeerException extends IOException {
         refusal = null;
     }
 
+    /// Creates an exception for an error response.
+    ///
     /// @param refusal the error that the member returned, or null if it is not a known one
     public PeerException(String message, @Nullable Refusal refusal) {
         super(message);

@@ -6,7 +6,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// Receives what a [RaftTransport] delivers to a member. Thread-safe. Methods do not block unless they say so.
+/// Receives what a [RaftTransport] delivers to a member. Thread-safe. Methods do not block unless documented otherwise.
 public interface RaftReceiver {
     long memberId();
 

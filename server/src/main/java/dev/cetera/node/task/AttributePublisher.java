@@ -52,7 +52,9 @@ final class AttributePublisher {
     /// Whether an attempt may have reached the log.
     private volatile boolean proposed;
 
-    /// @param published told once
+    /// Creates the publisher.
+    ///
+    /// @param published called once, when the attributes are applied
     AttributePublisher(
             MemberConfig config,
             long memberId,
@@ -87,7 +89,8 @@ final class AttributePublisher {
                 || !retryGuard.begin(time.nanos(), config.requestTimeoutNanos())) {
             return;
         }
-        // The release may have changed while this member was down, and with it the form of entry that all can read.
+        // Catch up first: the release, and with it the entry format that all members can read, may have changed while
+        // this member was down.
         if (caughtUp) {
             publish();
             return;
@@ -100,15 +103,15 @@ final class AttributePublisher {
         }));
     }
 
-    /// Presents the release of the cluster version, once that is current. While a member replays or catches up, it
-    /// passes versions that the cluster left long ago; a leader that saw one could lower the cluster to it.
+    /// Presents the release of the cluster version once this member has caught up. During replay or catch-up it
+    /// passes through obsolete versions, and a leader that saw one could lower the cluster version to it.
     synchronized void followCluster() {
         if (caughtUp) {
             release.set(Releases.presenting(members.get().version(), release.get()));
         }
     }
 
-    /// The next sweep repeats an attempt that has failed.
+    /// Returns the callback for one attempt. The next sweep retries a failed attempt.
     private <T> Callback<T> attempt(Runnable onSuccess) {
         return new Callback<>() {
             @Override
@@ -129,7 +132,7 @@ final class AttributePublisher {
         proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::known));
     }
 
-    /// The membership came as a whole, perhaps with what this member has published in it.
+    /// Handles a membership loaded from a snapshot, which may already contain this member's published attributes.
     void loaded(Membership members) {
         var self = members.member(memberId);
         if (proposed

@@ -63,7 +63,7 @@ final class AutoCompaction {
             @Override
             public void refused(Refusal why) {
                 if (why == Refusal.COMPACTED) {
-                    succeeded(); // somebody else was faster
+                    succeeded(); // already compacted by another request
                     return;
                 }
                 asking.failed();

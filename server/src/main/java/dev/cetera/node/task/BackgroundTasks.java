@@ -32,8 +32,8 @@ public final class BackgroundTasks {
     private final NoLeaderNotifier noLeaderNotifier;
     private final LeaseRouter leaseRouter;
     private final AppliedIndexWaiters appliedIndexWaiters = new AppliedIndexWaiters(MEMBERS_WAITING);
-    /// Anybody can make up a token that has to be waited for; that must not take the places of other members, which
-    /// renew leases here.
+    /// The waiters for token indexes. They have their own limit, because any client can forge a token with a future
+    /// index and must not crowd out the peers that renew leases here.
     private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(TOKENS_WAITING);
     private final LeaseCheckpointer leaseCheckpointer;
     private final TimeSource time;
@@ -108,17 +108,17 @@ public final class BackgroundTasks {
         return leaseRouter;
     }
 
-    /// For what other members ask.
+    /// Returns the waiters for peer requests.
     public AppliedIndexWaiters catchingUp() {
         return appliedIndexWaiters;
     }
 
-    /// For tokens of entries that are not applied here.
+    /// Returns the waiters for tokens whose index is not yet applied.
     public AppliedIndexWaiters tokens() {
         return tokens;
     }
 
-    /// Every tick.
+    /// Runs the tasks that are due on every tick.
     public void tick(long nowNanos) {
         questions.tick();
         noLeaderNotifier.tick(nowNanos);
@@ -132,7 +132,7 @@ public final class BackgroundTasks {
         tokens.applied(index);
     }
 
-    /// Every 500 ms.
+    /// Runs the tasks that are due every 500 ms.
     public void sweep(long nowNanos) {
         questions.expire(nowNanos);
         leaseRenewer.expire(nowNanos);
@@ -143,7 +143,7 @@ public final class BackgroundTasks {
         versions.check();
     }
 
-    /// This member leads a term, and counts leases down.
+    /// Notifies the tasks that this member leads a new term and is the lease primary.
     public void promoted(long term) {
         leaseExpiry.promoted(term);
         leaseCheckpointer.promoted(term, time.nanos());
@@ -151,7 +151,7 @@ public final class BackgroundTasks {
         attributePublisher.unlessKnown();
     }
 
-    /// This member has stopped counting leases down.
+    /// Notifies the tasks that this member is no longer the lease primary.
     public void demoted() {
         leaseExpiry.demoted();
         leaseRenewer.demoted();
@@ -161,14 +161,14 @@ public final class BackgroundTasks {
         leaseRenewer.revoked(lease);
     }
 
-    /// Member attributes, the cluster version or the downgrade may have changed.
+    /// Notifies the tasks that member attributes, the cluster version or the downgrade state may have changed.
     public void clusterChanged() {
         attributePublisher.followCluster();
         attributePublisher.unlessKnown();
         versions.check();
     }
 
-    /// The membership came as a whole, by a snapshot.
+    /// Notifies the tasks that a snapshot has replaced the membership.
     public void membersLoaded(Membership members) {
         attributePublisher.loaded(members);
         attributePublisher.followCluster();

@@ -9,32 +9,32 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Compactor permits PeriodicCompactor, RevisionCompactor {
     /// Whether this member is the one that compacts.
     enum Role {
-        /// It leads.
+        /// The leader, which proposes compactions.
         ACTIVE,
-        /// It takes note of revisions, to be ready to lead.
+        /// A non-leader, which only samples revisions in case it becomes the leader.
         PASSIVE
     }
 
-    /// To be asked at every tick.
+    /// Checks whether a compaction is due. Called on every tick.
     ///
-    /// @param nowNanos as of a monotonic clock
-    /// @param revision the current one
-    /// @return the revision to compact to now, 0 for nothing to do
+    /// @param nowNanos the monotonic time
+    /// @param revision the current revision
+    /// @return the revision to compact to, or 0 if no compaction is due
     long due(long nowNanos, long revision, Role role);
 
-    /// What [#due] asked for was done, or had been done already.
+    /// Records that the compaction returned by [#due] succeeded or had already happened.
     void succeeded();
 
-    /// What [#due] asked for was not done.
+    /// Records that the compaction returned by [#due] failed.
     void failed();
 
-    /// What is kept, as the log tells it: `retention: 1h0m0s` or `retention: 1000 revisions`.
+    /// Returns the retention as it appears in log messages: `retention: 1h0m0s` or `retention: 1000 revisions`.
     String retention();
 
-    /// Until a failed compaction is tried again, in nanoseconds.
+    /// Returns the delay before a failed compaction is retried, in nanoseconds.
     long retryNanos();
 
-    /// Null when all history is kept.
+    /// Returns the compactor for a retention setting, or null if all history is kept.
     static @Nullable Compactor of(Retention retention, long nowNanos) {
         return switch (retention) {
             case Retention.All() -> null;

@@ -41,7 +41,8 @@ public final class DivergenceCheck {
 
     static final int ROUNDS = 3;
 
-    /// etcd logs every rejected TLS connection, so a peer that cannot be queried is retried less and less often.
+    /// The maximum backoff for a peer that cannot be queried. Retries back off because etcd logs every rejected TLS
+    /// connection.
     private static final long MAX_BACKOFF_NANOS = 600_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -87,7 +88,7 @@ public final class DivergenceCheck {
     private boolean warned;
     private volatile boolean sawDifference;
 
-    /// What all other voters had in the last round; null if they were not all equal to this member.
+    /// The progress on which all voters agreed in the last round, or null if they did not all match this member.
     private @Nullable Progress agreed;
 
     public DivergenceCheck(
@@ -113,7 +114,7 @@ public final class DivergenceCheck {
         return diverged;
     }
 
-    /// Whether any round has found a difference from any member.
+    /// Returns whether any round has found a difference from any member.
     public boolean sawDifference() {
         return sawDifference;
     }
@@ -173,7 +174,8 @@ public final class DivergenceCheck {
                         pending.stream().flatMap(each -> each.join().stream()).toList());
     }
 
-    /// The revisions of one response may be older than its index, so a lower one counts only in a second response.
+    /// Samples one peer. The revisions in a response may be older than its index, so a lower revision counts only
+    /// if a second response confirms it.
     private CompletableFuture<List<Sample>> sample(Member peer, Progress before) {
         return client.progress(peer)
                 .thenCompose(first -> Difference.LOWER_REVISION.holds(first, before, before)

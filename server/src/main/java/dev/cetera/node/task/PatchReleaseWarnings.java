@@ -19,7 +19,9 @@ final class PatchReleaseWarnings {
         this.log = log;
     }
 
-    /// @param releases of all current members
+    /// Logs the warnings that are new.
+    ///
+    /// @param releases the releases of all current members
     synchronized void check(List<VersionMonitor.Release> releases, @Nullable Version cluster) {
         warned.keySet()
                 .retainAll(releases.stream().map(VersionMonitor.Release::member).toList());

@@ -9,17 +9,19 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Warns when a member advertises other peer URLs than the member list has for it. The flag takes effect only at
+/// Warns when a member's advertised peer URLs differ from those in the member list. The flag takes effect only at
 /// bootstrap, so after a move the other members, and any that join, still dial the old address. Stateless.
 final class PeerUrlCheck {
     private static final Log LOG = Log.of("etcdserver");
 
-    /// An ordinary restart often omits the bootstrap flags.
+    /// The flag's default, which causes no warning because an ordinary restart often omits the bootstrap flags.
     private static final List<String> DEFAULT_URLS = List.of("http://localhost:2380");
 
     private PeerUrlCheck() {}
 
-    /// @param listed this member in an up-to-date member list
+    /// Logs a warning if the URLs differ.
+    ///
+    /// @param listed this member's entry in an up-to-date member list
     static void warnIfMoved(MemberConfig config, @Nullable Member listed) {
         boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
         if (listed == null

@@ -38,7 +38,7 @@ final class PeriodicCompactor implements Compactor {
         if (underWay || nowNanos - nextSampleNanos < 0) {
             return 0;
         }
-        // What was noted at the last samples is looked at before this one: the oldest is one period old now.
+        // Read the oldest sample before adding the new one, so that it is one period old.
         long oldest = noted.isEmpty() ? 0 : noted.getFirst();
         boolean due = nowNanos - lastNanos >= (first ? periodNanos : intervalNanos);
         noted.addLast(revision);
@@ -47,7 +47,7 @@ final class PeriodicCompactor implements Compactor {
         }
         nextSampleNanos += sampleNanos;
         if (nowNanos - nextSampleNanos >= 0) {
-            nextSampleNanos = nowNanos + sampleNanos; // time that passed unnoticed is not made up for
+            nextSampleNanos = nowNanos + sampleNanos; // skip the samples missed in a pause
         }
         if (role == Role.PASSIVE || !due || oldest == 0) {
             return 0;

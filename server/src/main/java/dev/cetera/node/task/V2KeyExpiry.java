@@ -29,7 +29,8 @@ final class V2KeyExpiry {
         this.proposer = proposer;
     }
 
-    /// Every 500 ms, as in etcd, which also proposes it when there is nothing to end yet.
+    /// Proposes a v2 SYNC if any key has expired. Called every 500 ms, as in etcd, which also proposes one before
+    /// any key has expired.
     void check() {
         long now = time.unixNanos();
         if (status.get().role() == Role.LEADER

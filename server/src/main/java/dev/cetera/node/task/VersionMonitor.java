@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
 /// Makes the leader request every member's release, and propose the cluster version that [VersionPolicy] derives from
 /// them. It also ends a downgrade once all members run its target.
 ///
-/// Cetera members present the cluster's own version, so a cluster that has one never rises beyond it. The
-/// operator may change the version at any time, so a decision holds only for the version and the term of its round.
+/// Cetera members present the cluster version as their release, so a cluster with a Cetera member never upgrades by
+/// itself. The operator may change the version at any time, so a decision holds only for the version and the term of
+/// its round.
 ///
 /// Thread-safe: an atomic admits one round of requests at a time.
 final class VersionMonitor {
-    /// Between two rounds. Members close a connection that is idle for 5 s, and the next round is to find it
-    /// open.
+    /// The interval between rounds. It is shorter than the 5 s after which members close an idle connection, so
+    /// that the next round can reuse it.
     static final long ROUND_NANOS = 4_000_000_000L;
 
-    /// A cluster that is being founded waits no longer than this for those that don't answer: it can't serve
-    /// before it has a version.
+    /// How long a bootstrapping cluster waits for unresponsive members. It cannot serve clients until it has a version.
     private static final long FOUNDING_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
@@ -60,10 +60,10 @@ final class VersionMonitor {
     private final PatchReleaseWarnings patchWarnings = new PatchReleaseWarnings(LOG::warning);
     private final AtomicBoolean asking = new AtomicBoolean();
 
-    /// Whether the outcome of the round under way is still to be acted on.
+    /// Whether the result of the current round has yet to be acted on.
     private final AtomicBoolean open = new AtomicBoolean();
 
-    /// Whether a new term has come while a round was under way.
+    /// Whether a new term began while a round was in flight.
     private final AtomicBoolean again = new AtomicBoolean();
 
     /// The last term that this member led with all earlier entries applied.
@@ -72,7 +72,7 @@ final class VersionMonitor {
     private volatile long lastNanos;
     private volatile long nextDowngradeCheckNanos;
 
-    /// The membership that the last round was about.
+    /// The membership that the last round queried.
     private volatile @Nullable Membership asked;
 
     VersionMonitor(
@@ -98,8 +98,8 @@ final class VersionMonitor {
         this.lastNanos = time.nanos() - ROUND_NANOS;
     }
 
-    /// To be called often; a round begins when it is time. It is also time when somebody has come who may be what
-    /// a higher version was waiting for: every member publishes its name when it starts.
+    /// Starts a round if one is due; called frequently. A membership change also triggers a round, because every
+    /// member publishes its name at startup and may now run the release that an upgrade was waiting for.
     void check() {
         if (members.now().version() == null) {
             adoptLeadersVersion();
@@ -125,7 +125,7 @@ final class VersionMonitor {
                 || VersionPolicy.isUpgrade(version, ownRelease().withoutPatch());
     }
 
-    /// A new leader decides at once.
+    /// Starts a round immediately when this member becomes the leader.
     void newTerm(long newTerm) {
         term = newTerm;
         again.set(true);
@@ -169,9 +169,9 @@ final class VersionMonitor {
                 });
     }
 
-    /// What one member runs.
+    /// The release of one member.
     ///
-    /// @param text null when it could not be asked
+    /// @param text the release, or null if the request failed
     record Release(long member, @Nullable String text) {}
 
     private CompletableFuture<Release> release(Member member, @Nullable Version cluster) {
@@ -191,7 +191,7 @@ final class VersionMonitor {
         });
     }
 
-    /// Whether a member still presents the release from before an upgrade. That is no reason to lower the version.
+    /// Returns whether a member still presents the release from before an upgrade, which must not lower the version.
     private static boolean isCatchingUp(PeerClient.Versions versions, @Nullable Version cluster) {
         var release = Version.parse(versions.server());
         return versions.followsCluster()
@@ -200,9 +200,9 @@ final class VersionMonitor {
                 && VersionPolicy.isTooNew(cluster, release);
     }
 
-    /// The lowest of the releases, without its patch level; null when one of them is not known.
+    /// Returns the lowest of the releases without its patch level, or null if any release is unknown.
     ///
-    /// @param ours what this member runs; it warns of higher ones
+    /// @param ours this member's release; a warning is logged for each higher one
     static @Nullable Version decide(List<Release> releases, Version ours) {
         var versions = new ArrayList<Version>();
         for (var release : releases) {
@@ -254,8 +254,8 @@ final class VersionMonitor {
         proposer.proposeInternal(Members.setVersionV3(version), term, Callback.ignoring());
     }
 
-    /// After a restore, etcd 3.6 and later take the cluster version from the backup, so their leader proposes none. A
-    /// follower that is up to date and still has no version puts the leader's into the log.
+    /// Proposes the leader's cluster version if this follower is up to date and still has none. After a restore,
+    /// etcd 3.6 and later take the cluster version from the backup, so their leader proposes none.
     private void adoptLeadersVersion() {
         var leader = members.now().member(status.get().leader());
         if (leader == null || leader.id() == memberId || !adoption.begin(time.nanos(), ROUND_NANOS)) {
