@@ -4,7 +4,7 @@ package dev.cetera.loop;
 /// Wake-ups of other threads are deferred to the end of the batch, so that each wakes once and finds all its work. A
 /// thread woken for the first item would finish before the second and need another wake-up.
 public interface BatchScope {
-    /// Runs something on this thread, which is the caller's: when it has seen to what it has at hand, or
-    /// earlier where that takes long.
+    /// Defers an action to the end of the current batch; it may run earlier if the batch takes long. Must be called
+    /// on the thread that this scope represents.
     void atItsEnd(Runnable what);
 }

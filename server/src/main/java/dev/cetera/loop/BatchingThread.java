@@ -20,7 +20,9 @@ public final class BatchingThread extends Thread implements BatchScope {
     @GuardedBy("putOff")
     private long sinceNanos;
 
-    /// @param work given this thread; its last round ends with it
+    /// Creates a thread that is not yet started.
+    ///
+    /// @param work the thread's body, which receives this thread; its last batch ends when it returns
     public BatchingThread(String name, Consumer<BatchingThread> work) {
         super(name);
         this.work = work;
@@ -49,13 +51,13 @@ public final class BatchingThread extends Thread implements BatchScope {
         endLateRound();
     }
 
-    /// Called by the thread's own work.
+    /// Ends the current batch and runs the deferred actions. Called from this thread's body.
     public void endRound() {
         takePutOff(0).forEach(Runnable::run);
     }
 
-    /// Runs what has been put off for too long. Called by others now and then: one piece of work may keep this
-    /// thread for seconds, and what came before must not wait for it.
+    /// Runs the deferred actions if the oldest is overdue. Other threads call this periodically, because one item
+    /// can occupy this thread for seconds and must not delay the actions deferred before it.
     void endLateRound() {
         takePutOff(MOST_NANOS).forEach(Runnable::run);
     }

@@ -10,7 +10,9 @@ public final class CoalescingTicker implements Runnable {
     private final long leastNanos;
     private long lastNanos;
 
-    /// @param periodMillis between two runs; those that come within half of it are dropped
+    /// Wraps a periodic task.
+    ///
+    /// @param periodMillis the task's period; a run within half a period of the previous one is dropped
     public CoalescingTicker(Runnable task, TimeSource time, long periodMillis) {
         this.task = task;
         this.time = time;

@@ -31,7 +31,7 @@ public final class Deduplicator {
         told = Collections.synchronizedSet(Collections.newSetFromMap(new Bounded(most)));
     }
 
-    /// Whether it was not told before.
+    /// Records an event and returns true if it has not been reported before.
     public boolean first(String what) {
         return told.add(what);
     }

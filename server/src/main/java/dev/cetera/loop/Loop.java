@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: any thread may call [#offer]. The handler runs on one thread only: the loop's own after [#start], or
 /// the caller of [#turn] in a simulation, never both.
 public final class Loop<T> {
-    /// The longest batch handed over at once; keeps one turn short enough for what waits behind it.
+    /// The maximum batch size. Bounds the delay of the items queued behind a batch.
     private static final int MAX_BATCH = 8192;
 
-    /// Works one batch off. What it throws is fatal to the member: the loop stops and reports it.
+    /// Processes one batch. An exception is fatal to the member: the loop stops and reports it.
     @FunctionalInterface
     public interface Work<T> {
         void on(List<T> batch) throws Exception;
@@ -28,7 +28,7 @@ public final class Loop<T> {
     private final String name;
     private final Consumer<Throwable> fatal;
 
-    /// Set once, before anything turns.
+    /// The batch handler. Set once, before the loop runs.
     private Work<T> work;
 
     private final Queue<T> inbox = new ConcurrentLinkedQueue<>();
@@ -44,12 +44,12 @@ public final class Loop<T> {
         };
     }
 
-    /// Says what its work is. Loops know each other, so they are there before their work is.
+    /// Sets the batch handler. Handlers refer to other loops, so all loops are created before any handler.
     public void does(Work<T> what) {
         work = what;
     }
 
-    /// Never blocks. After [#stop] it is dropped, as it would be by a crash.
+    /// Enqueues an item without blocking. After [#stop] the item is dropped, as it would be in a crash.
     public void offer(T item) {
         if (!stopped) {
             inbox.add(item);
@@ -57,16 +57,16 @@ public final class Loop<T> {
         }
     }
 
-    /// As [#offer], but wakes nobody: for what may wait until there is something else to do.
+    /// Enqueues an item like [#offer], but does not wake the thread. For items that can wait until other work arrives.
     public void mention(T item) {
         if (!stopped) {
             inbox.add(item);
         }
     }
 
-    /// Works off what has gathered, without waiting.
+    /// Processes one batch of queued items without waiting for more.
     ///
-    /// @return false when there was nothing
+    /// @return false if the queue was empty
     public boolean turn() throws Exception {
         var first = inbox.poll();
         if (first == null) {
@@ -86,7 +86,7 @@ public final class Loop<T> {
         started.start();
     }
 
-    /// For the clock: see [BatchingThread#endLateRound].
+    /// Runs overdue deferred actions. Called by the scheduler; see [BatchingThread#endLateRound].
     public void endLateRound() {
         var running = thread;
         if (running != null) {
@@ -94,8 +94,8 @@ public final class Loop<T> {
         }
     }
 
-    /// Lets the batch at hand end, drops the rest and waits for the thread to be gone. No interrupt: that
-    /// would close the files which the thread is using.
+    /// Finishes the current batch, drops the remaining items and joins the thread. The thread is not interrupted,
+    /// because that would close the file channels it is using.
     public void stop() throws InterruptedException {
         abandon();
         var running = thread;
@@ -104,7 +104,7 @@ public final class Loop<T> {
         }
     }
 
-    /// Works off no further batch, and returns at once; the thread ends with the batch at hand.
+    /// Stops the loop without waiting. The thread exits after the current batch.
     public void abandon() {
         stopped = true;
         parker.end();
@@ -114,7 +114,7 @@ public final class Loop<T> {
         return inbox.isEmpty() && !stopped;
     }
 
-    /// A batch is a round.
+    /// Processes batches until stopped, and runs the deferred actions after each.
     private void run(BatchingThread worker) {
         try {
             while (!stopped) {
@@ -129,7 +129,7 @@ public final class Loop<T> {
             try {
                 worker.endRound();
             } finally {
-                fatal.accept(broken); // whatever becomes of what was put off
+                fatal.accept(broken); // reported even if a deferred action throws
             }
         }
     }

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 public final class Parker {
     private final Runnable end = this::end;
 
-    /// Who rests: from before the last look for work until somebody has seen to the waking.
+    /// The parked thread. Set before its last check for work and cleared when it is woken.
     private volatile @Nullable Thread resting;
 
-    /// Rests until somebody ends it, the time is over, or for no reason at all. The caller looks for work
-    /// afterwards, whatever the reason was.
+    /// Parks until woken or until the timeout expires, and may return spuriously. The caller must check for work
+    /// afterwards in every case.
     ///
-    /// @param idle  whether there is no work; asked once, before resting
-    /// @param nanos at most; not positive for not at all
+    /// @param idle returns whether there is no work; called once, before parking
+    /// @param nanos the timeout; the thread does not park unless it is positive
     public void take(BooleanSupplier idle, long nanos) {
         resting = Thread.currentThread();
         if (idle.getAsBoolean()) {
@@ -27,8 +27,8 @@ public final class Parker {
         resting = null;
     }
 
-    /// Called after work was brought: wakes the thread if it rests. Where the caller has more at hand, which
-    /// may well be work for the same thread, that is at the end of the caller's [BatchScope].
+    /// Wakes the consumer, if it is parked, after work was added. In a [BatchScope] the wake-up is deferred to the
+    /// end of the caller's batch, which may add more work for the same consumer.
     public void endSoon() {
         if (resting != null) {
             if (Thread.currentThread() instanceof BatchScope batchScope) {
@@ -39,11 +39,11 @@ public final class Parker {
         }
     }
 
-    /// Wakes the thread now if it rests.
+    /// Wakes the consumer immediately if it is parked.
     public void end() {
         var thread = resting;
         if (thread != null) {
-            // The others who bring work now need not wake it too: they brought theirs before it is awake.
+            // Producers that see null can skip the wake-up: they added their work before the consumer resumes.
             resting = null;
             LockSupport.unpark(thread);
         }

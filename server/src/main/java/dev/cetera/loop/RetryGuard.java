@@ -10,7 +10,7 @@ public final class RetryGuard {
 
     private final AtomicLong until = new AtomicLong(NONE);
 
-    /// True for one caller at a time: until [#end], or until the time of the one before is over.
+    /// Starts an attempt. Returns false until the previous attempt has called [#end] or has timed out.
     public boolean begin(long nowNanos, long lastsNanos) {
         long current = until.get();
         boolean free = current == NONE || nowNanos - current >= 0;

@@ -11,7 +11,9 @@ public final class Scheduler {
     private final Consumer<Throwable> fatal;
     private volatile boolean stopped;
 
-    /// @param fatal told what escapes from a task
+    /// Creates a scheduler with one daemon thread.
+    ///
+    /// @param fatal receives any exception that a task throws
     public Scheduler(Consumer<Throwable> fatal) {
         this.fatal = fatal;
         executor = new ScheduledThreadPoolExecutor(
@@ -24,7 +26,7 @@ public final class Scheduler {
         var _ = executor.scheduleAtFixedRate(guarded(task), millis, millis, TimeUnit.MILLISECONDS);
     }
 
-    /// Once, after a while; not at all when the clock is stopped.
+    /// Runs a task once after a delay. Does nothing if the scheduler is stopped.
     public void later(Runnable task, long millis) {
         try {
             var _ = executor.schedule(guarded(task), millis, TimeUnit.MILLISECONDS);
@@ -35,7 +37,7 @@ public final class Scheduler {
         }
     }
 
-    /// An executor would swallow what is thrown; here it is a bug that must stop the member.
+    /// Wraps a task so that an exception stops the member. The executor would otherwise swallow it.
     private Runnable guarded(Runnable task) {
         return () -> {
             try {

@@ -2,10 +2,10 @@ package dev.cetera.loop;
 
 /// A member's clocks, injected so that the simulator can control time.
 public interface TimeSource {
-    /// Monotonic, in nanoseconds from an arbitrary origin.
+    /// Returns monotonic time in nanoseconds from an arbitrary origin.
     long nanos();
 
-    /// Since 1970, in nanoseconds.
+    /// Returns wall-clock time in nanoseconds since the Unix epoch.
     long unixNanos();
 
     static TimeSource system() {

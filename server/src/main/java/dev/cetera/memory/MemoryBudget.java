@@ -55,8 +55,8 @@ public final class MemoryBudget {
         return refusals.count();
     }
 
-    /// Returns how much to reserve for a message whose length is only announced. Reserving in advance lets an admitted
-    /// request complete; the cap keeps a false length from taking the whole budget.
+    /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
+    /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
     public long advance(long announcedBytes) {
         return Math.min(announcedBytes, limitBytes / 4);
     }

@@ -45,12 +45,12 @@ public final class PeerEndpoints {
         this.node = node;
     }
 
-    /// The routes of the peer port, except those under `/raft`.
+    /// Returns the routes of the peer port, except those under `/raft`.
     public static HttpRouter router(Node node) {
         return router(node, () -> "");
     }
 
-    /// As above, for a member that may use TLS. See [VersionEndpoint#forPeers].
+    /// Returns the routes for a member that may use TLS. See [VersionEndpoint#forPeers].
     public static HttpRouter router(Node node, Supplier<String> certificateRejection) {
         var pages = new PeerEndpoints(node);
         return new HttpRouter(Map.of(
@@ -76,7 +76,7 @@ public final class PeerEndpoints {
         return Long.toHexString(node.clusterId());
     }
 
-    // ---- members ----
+    // Members
 
     private void members(Request request, Consumer<Response> reply) {
         reply.accept(
@@ -85,7 +85,7 @@ public final class PeerEndpoints {
                         : Response.notAllowed("GET"));
     }
 
-    /// Cetera's own endpoint, for the divergence check.
+    /// Serves Cetera's own endpoint for the divergence check.
     private void progress(Request request, Consumer<Response> reply) {
         var now = node.progress();
         reply.accept(
@@ -135,7 +135,7 @@ public final class PeerEndpoints {
         });
     }
 
-    /// As Go reads decimals: digits alone, no sign.
+    /// Parses an unsigned decimal as Go does: digits only, without a sign.
     private static long unsigned(String text) {
         if (text.startsWith("+")) {
             throw new NumberFormatException(text);
@@ -143,7 +143,7 @@ public final class PeerEndpoints {
         return Long.parseUnsignedLong(text);
     }
 
-    /// A joining etcd asks this to learn which cluster versions it may accept.
+    /// Reports whether a downgrade is enabled. A joining etcd uses this to decide which cluster versions it accepts.
     private void downgradeEnabled(Request request, Consumer<Response> reply) {
         if (!request.method().equals("GET")) {
             reply.accept(Response.notAllowed("GET"));
@@ -164,7 +164,7 @@ public final class PeerEndpoints {
         });
     }
 
-    // ---- leases ----
+    // Leases
 
     private void renew(Request request, Consumer<Response> reply) {
         if (!request.method().equals("POST")) {
@@ -244,7 +244,7 @@ public final class PeerEndpoints {
         return Response.error(408, "waiting for node to catch up its applied index has timed out");
     }
 
-    /// Without the methods that would be allowed, as etcd has it here.
+    /// Returns a 405 without an `Allow` header, as etcd's lease handler does.
     private static Response leasesNotAllowed() {
         return Response.error(405, "Method Not Allowed");
     }
@@ -257,7 +257,7 @@ public final class PeerEndpoints {
         return Response.error(404, "lease not found");
     }
 
-    // ---- the hash of the keys ----
+    // Key-value hash
 
     private void hashKv(Request request, Consumer<Response> reply) {
         if (!request.method().equals("GET")) {
@@ -284,15 +284,15 @@ public final class PeerEndpoints {
 
             @Override
             public void refused(Refusal why) {
-                // Here the text is the store's own, without the prefix that clients know it by.
+                // This endpoint returns the mvcc error without the prefix that gRPC clients see.
                 reply.accept(Response.error(400, why.text().replaceFirst("^etcdserver: mvcc: ", "mvcc: ")));
             }
         });
     }
 
-    /// Of `{"revision":N}`; 0 when it says nothing of it.
+    /// Parses the revision from `{"revision":N}`, and returns 0 if it is absent.
     ///
-    /// @throws NumberFormatException when it is something else
+    /// @throws NumberFormatException if the body is malformed
     private static long revision(String json) {
         var reader = new JsonReader(new StringReader(json));
         reader.setStrictness(Strictness.STRICT);

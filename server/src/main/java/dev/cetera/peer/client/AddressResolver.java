@@ -10,10 +10,10 @@ import java.util.Queue;
 /// Resolves a host name to its addresses. It may block, so it is never called on an event loop.
 @FunctionalInterface
 public interface AddressResolver {
-    /// All of them, at least one, in the order in which they are to be tried.
+    /// Returns all addresses of a host, at least one, in the order in which to try them.
     InetAddress[] addresses(String name) throws UnknownHostException;
 
-    /// Where a member with this URL may be.
+    /// Returns the socket addresses of a peer URL.
     default Queue<SocketAddress> addresses(PeerUrl url) throws UnknownHostException {
         var found = new ArrayDeque<SocketAddress>();
         for (var address : addresses(url.host())) {

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its event loop.
 final class ConnectionPool {
-    /// A request can block in the peer (a renewal waits for its lease to expire), so a few must not stall the rest.
+    /// The connection limit. A request can block in the peer (a renewal of an expired lease waits for its
+    /// revocation), and a few such requests must not stall the rest.
     private static final int MAX_CONNECTIONS = 64;
 
     private static final int MAX_WAITING = 4096;
@@ -119,7 +120,7 @@ final class ConnectionPool {
         }
     }
 
-    /// Dequeues before it fails anything, because a callback may submit the next request.
+    /// Fails the first `count` queued requests. Dequeues them all first, because a callback may submit a new request.
     private void failWaiting(int count, String why) {
         var failed = new ArrayList<PendingRequest>();
         while (failed.size() < count && !waiting.isEmpty()) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class Dialer {
     private static final long HANDSHAKE_MILLIS = 10_000;
 
-    /// As in etcd. Who waits for a long answer notices by it that the other member's machine is gone.
+    /// The TCP keepalive period, as in etcd. It detects a dead host during the wait for a slow response.
     private static final int PROBE_SECONDS = 30;
 
     private final EventLoops eventLoops;
@@ -45,7 +45,9 @@ public final class Dialer {
     private final AddressResolver addressResolver;
     private final Executor lookups;
 
-    /// @param lookups runs what may wait for the resolver
+    /// Creates a dialer.
+    ///
+    /// @param lookups runs the blocking name lookups
     public Dialer(
             EventLoops eventLoops,
             ClientTls tls,
@@ -69,11 +71,11 @@ public final class Dialer {
                 lookup -> Thread.ofVirtual().name("resolve").start(lookup));
     }
 
-    /// A handshake, where there is one, is part of it. The failure of the future is a [PeerException] with a
-    /// text for the log.
+    /// Opens a connection, including the TLS handshake if there is one. The future fails with a [PeerException]
+    /// whose message is suitable for the log.
     ///
-    /// @param loop  of the new connection, and of the future's listeners
-    /// @param setup builds its pipeline, anew for each address that is tried
+    /// @param loop the event loop of the new connection and of the future's listeners
+    /// @param setup builds the pipeline; may be called once for each address tried
     public Future<Channel> dial(EventLoop loop, PeerUrl url, Consumer<Channel> setup) {
         Promise<Channel> opened = loop.newPromise();
         if (url.isSocketFile()) {
@@ -102,7 +104,7 @@ public final class Dialer {
         }
     }
 
-    /// Tries one address after the other.
+    /// Tries the addresses in order until one connects.
     private void connect(
             EventLoop loop,
             PeerUrl url,
@@ -136,7 +138,7 @@ public final class Dialer {
         });
     }
 
-    /// What all connections to other members have in common.
+    /// Returns a bootstrap with the options that all peer connections share.
     public static Bootstrap bootstrap(EventLoops eventLoops, EventLoop loop, PeerUrl url, long timeoutNanos) {
         var bootstrap = new Bootstrap().group(loop).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
                 TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
@@ -151,7 +153,7 @@ public final class Dialer {
                 .option(ChannelOption.SO_KEEPALIVE, true);
     }
 
-    /// The first handler of a connection by TLS.
+    /// Returns the TLS handler, which is first in the pipeline.
     private static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
         return tls.newHandler(

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class HashKvClient implements AutoCloseable {
     private static final int MAX_ANSWER = 64 * 1024;
 
-    /// Addresses that are remembered; a cluster has a handful.
+    /// The maximum number of URLs whose protocol is remembered. A cluster has only a few.
     private static final int MAX_REMEMBERED = 1000;
 
     private enum Protocol {
@@ -62,7 +62,9 @@ final class HashKvClient implements AutoCloseable {
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /// @param nanos for one call
+    /// Creates a client.
+    ///
+    /// @param nanos the timeout of one call
     HashKvClient(
             EventLoops eventLoops, ClientTls tls, PeerHttpClient http, long nanos, AddressResolver addressResolver) {
         this.eventLoops = eventLoops;
@@ -72,7 +74,9 @@ final class HashKvClient implements AutoCloseable {
         this.addressResolver = addressResolver;
     }
 
-    /// @param clusterId of the asker, 0 when it is not known
+    /// Fetches the hash from one peer URL.
+    ///
+    /// @param clusterId this member's cluster ID, or 0 if it is not known
     CompletableFuture<HashKVResponse> ask(String url, long revision, long clusterId) {
         var first = ways.getOrDefault(url, Protocol.HTTP);
         return by(first, url, revision, clusterId).exceptionallyCompose(thrown -> {
@@ -97,7 +101,7 @@ final class HashKvClient implements AutoCloseable {
         });
     }
 
-    /// The member knows nothing of this way to ask.
+    /// Signals that the peer does not serve the hash over the protocol that was tried.
     private static final class UnsupportedProtocolException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -110,7 +114,7 @@ final class HashKvClient implements AutoCloseable {
         }
     }
 
-    // ---- by the page ----
+    // HTTP
 
     private CompletableFuture<HashKVResponse> byHttp(String url, long revision, long clusterId) {
         var body = ByteString.copyFromUtf8(revision == 0 ? "{}" : "{\"revision\":" + revision + "}");
@@ -173,9 +177,10 @@ final class HashKvClient implements AutoCloseable {
         return field == null || field.isJsonNull() ? 0 : Long.parseLong(field.getAsString());
     }
 
-    // ---- by gRPC ----
+    // gRPC
 
-    /// gRPC takes no name with an underscore, as Docker Compose gives them to hosts. So it gets addresses.
+    /// Resolves the host and tries each address. gRPC rejects host names with an underscore, which Docker Compose
+    /// assigns.
     private CompletableFuture<HashKVResponse> byGrpc(String text, long revision) {
         var url = PeerUrl.parse(text);
         if (url == null) {
@@ -191,7 +196,7 @@ final class HashKvClient implements AutoCloseable {
                 .thenCompose(hosts -> HttpPeerClient.from(hosts, 0, host -> byGrpc(url, host, revision), unknown));
     }
 
-    /// Empty when nobody knows the name.
+    /// Returns the addresses of a host, or an empty list if the lookup fails.
     private List<String> addresses(String name) {
         try {
             return Arrays.stream(addressResolver.addresses(name))
@@ -202,9 +207,9 @@ final class HashKvClient implements AutoCloseable {
         }
     }
 
-    /// A connection for one call: a round comes every few minutes at most.
+    /// Makes one call on a new channel. Channels are not reused, because checks are minutes apart.
     ///
-    /// @param host in the place of the URL's
+    /// @param host replaces the URL's host
     private CompletableFuture<HashKVResponse> byGrpc(PeerUrl url, String host, long revision) {
         var answer = new CompletableFuture<HashKVResponse>();
         if (closed) {

@@ -44,13 +44,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private static final long MEMBERS_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long BASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// Of a page that tells a few things of each member.
+    /// The size limit of a small response, such as the member list.
     private static final int SMALL_ANSWER = 1 << 20;
 
-    /// A lease may have very many keys.
+    /// The size limit of a response that lists a lease's keys, which can be very many.
     private static final int BIG_ANSWER = 64 << 20;
 
-    /// Another member's text in an error of ours.
+    /// The maximum number of bytes of a peer's response that an error message quotes.
     private static final int SHOWN = 256;
 
     private final ClientTls tls;
@@ -60,16 +60,18 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private final long requestNanos;
     private final LongSupplier clusterId;
 
-    /// @param tls            for connections to members whose URLs are `https` or `unixs`
-    /// @param electionMillis the election timeout: it bounds how long is waited for a connection and an answer
-    /// @param clusterId      this member's, told with the questions that name it; 0 while it is not known
+    /// Creates a client that uses the system resolver.
+    ///
+    /// @param tls the TLS settings for `https` and `unixs` URLs
+    /// @param electionMillis the election timeout, from which the connect and request timeouts are derived
+    /// @param clusterId returns the cluster ID for the requests that carry it, or 0 while it is not known
     public HttpPeerClient(EventLoops eventLoops, ClientTls tls, long electionMillis, LongSupplier clusterId) {
         this(eventLoops, tls, electionMillis, clusterId, InetAddress::getAllByName);
     }
 
-    /// As above.
+    /// Creates a client with a custom resolver.
     ///
-    /// @param addressResolver for the names of members' hosts
+    /// @param addressResolver resolves the host names of peers
     HttpPeerClient(
             EventLoops eventLoops,
             ClientTls tls,
@@ -89,13 +91,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         this.clusterId = clusterId;
     }
 
-    /// Names this member in the header `X-Server-From` of all further calls, as raft requests do. Peers ignore it; a
-    /// proxy between the members needs it to partition them.
+    /// Sends this member's ID in the `X-Server-From` header of all further calls, as raft requests do. Peers ignore
+    /// it; a proxy between the members needs it to partition them.
     public void identifyAs(long memberId) {
         http.identifyAs(memberId);
     }
 
-    // ---- before and beside the log ----
+    // Versions and members
 
     @Override
     public CompletableFuture<Versions> versions(Member member) {
@@ -138,7 +140,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return field == null || field.isJsonNull() ? "" : field.getAsString();
     }
 
-    /// The message of a failure is the whole line that etcd logs.
+    /// Fetches the cluster's ID and members. The message of a failure is the complete line that etcd logs.
     @Override
     public CompletableFuture<ClusterView> members(String peerUrl) {
         return http.ask(get(peerUrl, "/members", MEMBERS_NANOS)).handle((answered, failed) -> {
@@ -161,7 +163,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         });
     }
 
-    // ---- the leader's ----
+    // Requests to the leader
 
     @Override
     public CompletableFuture<Long> renew(Member leader, long lease) {
@@ -273,7 +275,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         };
     }
 
-    // ---- any member's ----
+    // Requests to any member
 
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
@@ -291,7 +293,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return progress.fetch(member);
     }
 
-    // ---- how it is asked ----
+    // Request helpers
 
     private static PeerHttpClient.Call get(String url, String path, long nanos) {
         return new PeerHttpClient.Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, SMALL_ANSWER, nanos);
@@ -301,15 +303,15 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, maxAnswer, requestNanos);
     }
 
-    /// Asks at one URL after the other until an answer comes, be it a refusal.
+    /// Tries the member's peer URLs in order until one returns a result or a known etcd error.
     private static <T> CompletableFuture<T> inOrder(Member member, Function<String, CompletableFuture<T>> one) {
         var last = new PeerException("member " + MemberId.text(member.id()) + " has no peer URL");
         return from(member.peerUrls(), 0, one, last);
     }
 
-    /// As above, from one of the places on: URLs, or whatever else `one` knows how to ask at.
+    /// Tries `places`, which are URLs or hosts, in order from `index`.
     ///
-    /// @param last why there was no answer before
+    /// @param last the failure of the previous attempt, reported if no place remains
     static <T> CompletableFuture<T> from(
             List<String> places, int index, Function<String, CompletableFuture<T>> one, PeerException last) {
         if (index == places.size()) {
@@ -331,7 +333,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return new CompletionException(new PeerException(message));
     }
 
-    /// The answer's text for an error, on one line and not too long.
+    /// Returns a response body for an error message, truncated and on one line.
     static String shown(PeerHttpClient.Response answered) {
         var text = answered.body()
                 .substring(0, Math.min(SHOWN, answered.body().size()))
@@ -340,7 +342,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return text.replaceAll("\\p{Cntrl}", ".");
     }
 
-    /// Gives up what is under way, and closes the connections. Idempotent.
+    /// Fails the requests in flight and closes the connections. Idempotent.
     @Override
     public void close() {
         http.close();

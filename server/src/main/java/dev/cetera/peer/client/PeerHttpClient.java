@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 public final class PeerHttpClient implements AutoCloseable {
     private static final String STOPPING = "the member is stopping";
 
-    /// Less than the 5 s after which etcd closes an idle connection.
+    /// The idle timeout, which is below the 5 s after which etcd closes an idle connection.
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    /// Responses to raft messages and probes are one line of text.
+    /// The size limit of responses to raft messages and probes, which are one line of text.
     private static final int MAX_RAFT_RESPONSE = 64 * 1024;
 
     private final Dialer dialer;
@@ -60,7 +60,7 @@ public final class PeerHttpClient implements AutoCloseable {
             int maxResponse,
             long nanos,
             @Nullable String token) {
-        /// A call without a token.
+        /// Creates a call without a token.
         Call(
                 HttpMethod method,
                 String url,
@@ -73,7 +73,7 @@ public final class PeerHttpClient implements AutoCloseable {
             this(method, url, path, contentType, body, clusterId, maxResponse, nanos, null);
         }
 
-        /// Names the request as Go does: `Get http://host:port/path: why`.
+        /// Returns a failure in Go's format: `Get http://host:port/path: why`.
         private PeerException failure(String why) {
             var name = method.name();
             return new PeerException(
@@ -114,12 +114,12 @@ public final class PeerHttpClient implements AutoCloseable {
         }
     }
 
-    /// No complete response arrived. The peer may still have received the request.
+    /// A request that got no complete response. The peer may still have received it.
     public record Failure(String why) implements Outcome {}
 
     /// Creates a client whose connections all run on `loop`.
     ///
-    /// @param idleNanos how long an idle connection is kept; must be less than the peer keeps it
+    /// @param idleNanos how long an idle connection is kept; must be below the peer's idle timeout
     public PeerHttpClient(Dialer dialer, EventLoop loop, long idleNanos) {
         this.dialer = dialer;
         this.loop = loop;
@@ -141,7 +141,7 @@ public final class PeerHttpClient implements AutoCloseable {
                 IDLE_NANOS);
     }
 
-    /// Sets the sender that [#ask] names. Thread-safe.
+    /// Sets the member ID that [#ask] sends in `X-Server-From`. Thread-safe.
     void identifyAs(long sender) {
         memberId = sender;
     }

@@ -14,7 +14,7 @@ public record PeerUrl(String scheme, String host, int port) {
     private static final Pattern FORM =
             Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.%]+)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");
 
-    /// Null when that is no peer URL.
+    /// Parses a peer URL, and returns null if it is malformed.
     public static @Nullable PeerUrl parse(String text) {
         var form = FORM.matcher(text.strip());
         if (!form.matches()) {
@@ -28,7 +28,7 @@ public record PeerUrl(String scheme, String host, int port) {
         return new PeerUrl(scheme, form.group(2) != null ? form.group(2) : form.group(3), port);
     }
 
-    /// All of them, sorted as etcd sorts them; null when there is none, or one is malformed.
+    /// Parses URLs and sorts them as etcd does. Returns null if the list is empty or any URL is malformed.
     public static @Nullable List<PeerUrl> parseAll(List<String> texts) {
         var sorted = new TreeMap<String, PeerUrl>();
         for (var text : texts) {
@@ -41,17 +41,17 @@ public record PeerUrl(String scheme, String host, int port) {
         return sorted.isEmpty() ? null : new ArrayList<>(sorted.values());
     }
 
-    /// Whether [#address] is the path of a Unix socket.
+    /// Returns whether [#address] is the path of a Unix socket.
     boolean isSocketFile() {
         return scheme.startsWith("unix");
     }
 
-    /// Whether connections are by TLS.
+    /// Returns whether connections use TLS.
     boolean isSecure() {
         return scheme.equals("https") || scheme.equals("unixs");
     }
 
-    /// `host:port`, an IPv6 literal in brackets.
+    /// Returns `host:port`, with an IPv6 literal in brackets.
     public String address() {
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }

@@ -16,13 +16,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Fetches a member's [Progress]. Cetera serves it on the peer port. etcd has the values only in the metrics of its
-/// client port, and early patch releases of 3.3 have the revision only in the gateway's Status. Neither needs a user.
+/// client port, and early patch releases of 3.3 have the revision only in the gateway's Status. Neither requires
+/// authentication.
 ///
 /// Thread-safe.
 final class ProgressClient implements AutoCloseable {
     private static final int MAX_RESPONSE = 8 << 20;
 
-    /// Metrics are doubles, which are exact up to here.
+    /// The largest integer that a metric, which is a double, represents exactly.
     private static final double MAX_EXACT = 0x1p53;
 
     private final PeerHttpClient peerPort;
@@ -85,7 +86,7 @@ final class ProgressClient implements AutoCloseable {
         });
     }
 
-    /// A value that the metrics lack is 0.
+    /// Parses the progress from etcd's metrics. A missing value is 0.
     static Progress ofMetrics(Member member, String metrics) {
         var lines = metrics.lines().filter(line -> line.startsWith("etcd_")).toList();
         var prefix = "etcd_server_id{server_id=\"";
@@ -119,7 +120,7 @@ final class ProgressClient implements AutoCloseable {
         return new Progress(progress.index(), header.get("revision").getAsLong(), progress.authRevision());
     }
 
-    /// Members often advertise a URL, such as localhost, that leads to another member.
+    /// Verifies the responder's ID. Members often advertise a URL, such as localhost, that reaches a different member.
     private static void requireId(Member member, List<String> ids) {
         if (!ids.equals(List.of(MemberId.text(member.id())))) {
             throw HttpPeerClient.failure("another server responds at its URL");

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Decodes the frames of [AppendFrameWriter]. Confined to the stream's event loop.
 public final class AppendFrameReader implements FrameReader {
-    /// More than fit into the 1 MiB that a leader puts into one append.
+    /// The limit on entries per frame, which is more than fit in a leader's 1 MiB append.
     private static final int MAX_ENTRIES = 1 << 18;
 
-    /// What the piece that is being gathered will be.
+    /// The frame field that is being read.
     private enum Expected {
         TYPE,
         COUNT,
@@ -57,7 +57,7 @@ public final class AppendFrameReader implements FrameReader {
         }
     }
 
-    /// Takes the piece that is complete and says what comes next; the message, if that was its last one.
+    /// Consumes the completed field and advances to the next. Returns the message if that field ended the frame.
     private @Nullable Decoded step() throws MalformedException {
         switch (expected) {
             case TYPE -> {

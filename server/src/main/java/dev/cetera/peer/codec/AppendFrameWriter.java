@@ -32,8 +32,9 @@ public final class AppendFrameWriter implements FrameWriter {
         return Math.addExact(1 + Long.BYTES, MessageCodec.size(message));
     }
 
-    /// The place's term is that of the message, not of its last entry: so only once the log has reached the
-    /// leader's own term can entries go alone.
+    /// Returns whether an append continues from the stream's position. The position has the term of the last
+    /// message, not of its last entry, so the compact frame applies only once the log has reached the leader's
+    /// term.
     private boolean goesOn(Message.Append append) {
         return append.prevIndex() == index && append.prevTerm() == term && append.term() == term;
     }

@@ -7,7 +7,7 @@ import java.util.Arrays;
 /// Collects a known number of bytes that arrive in fragments, in a reusable buffer. Confined to the stream's event
 /// loop.
 public final class FrameAccumulator {
-    /// Kept for the next piece; longer ones are rare.
+    /// The largest buffer that is kept for reuse. Larger fields are rare.
     private static final int KEPT = 1 << 20;
 
     private byte[] bytes = new byte[512];
@@ -22,7 +22,7 @@ public final class FrameAccumulator {
         filled = 0;
     }
 
-    /// Takes what is there and still missing; true when all is there.
+    /// Copies the missing bytes that `in` has. Returns true once all expected bytes have arrived.
     public boolean take(ByteBuf in) {
         int more = Math.min(length - filled, in.readableBytes());
         if (more > bytes.length - filled) {
@@ -34,7 +34,7 @@ public final class FrameAccumulator {
         return filled == length;
     }
 
-    /// The complete piece is in the first [#length] ones; valid until the next [#expect].
+    /// Returns the buffer, whose first [#length] bytes are the completed field. Valid until the next [#expect].
     public byte[] bytes() {
         return bytes;
     }
@@ -43,7 +43,7 @@ public final class FrameAccumulator {
         return length;
     }
 
-    /// A complete piece of 8 bytes as a number.
+    /// Returns a completed 8-byte field as a big-endian number.
     long number() {
         return ByteBuffer.wrap(bytes).getLong();
     }

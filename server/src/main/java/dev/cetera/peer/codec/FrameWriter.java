@@ -5,11 +5,11 @@ import io.netty.buffer.ByteBuf;
 
 /// Encodes the messages of one stream as frames. Confined to the stream's event loop.
 public interface FrameWriter {
-    /// The bytes that [#write] will take for `message`, if it is the next one.
+    /// Returns the number of bytes that [#write] would write for `message` as the next message.
     int size(Message message);
 
     void write(Message message, ByteBuf into);
 
-    /// What only says that the connection lives.
+    /// Writes a link heartbeat, which only shows that the connection is alive.
     void heartbeat(ByteBuf into);
 }

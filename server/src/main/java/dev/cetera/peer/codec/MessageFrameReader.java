@@ -24,7 +24,7 @@ public final class MessageFrameReader implements FrameReader {
         }
     }
 
-    /// The next message once it is complete, and not a byte more; null when `in` ends before that.
+    /// Returns the next message, or null if `in` ends before it is complete. Reads no bytes beyond the message.
     public @Nullable Decoded next(ByteBuf in) throws MalformedException {
         while (frameAccumulator.take(in)) {
             if (inMessage) {
@@ -44,7 +44,7 @@ public final class MessageFrameReader implements FrameReader {
         return null;
     }
 
-    /// The bytes of the last message.
+    /// Returns the encoded size of the last message.
     public int messageLength() {
         return messageLength;
     }

@@ -18,7 +18,7 @@ public final class MessageFrameWriter implements FrameWriter {
         writeBare(message, size, into);
     }
 
-    /// The message alone.
+    /// Writes a message without its length prefix.
     public static void writeBare(Message message, int size, ByteBuf into) {
         into.ensureWritable(size);
         MessageCodec.encode(message, into.nioBuffer(into.writerIndex(), size));

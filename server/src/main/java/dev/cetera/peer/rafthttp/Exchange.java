@@ -7,16 +7,16 @@ interface Exchange {
     enum End {
         MORE,
         LAST,
-        /// What came is no HTTP, and nothing more comes.
+        /// The body is malformed HTTP, and no more content follows.
         BROKEN
     }
 
-    /// A part of the body; the caller releases it.
+    /// Handles a part of the body. The caller releases the buffer.
     void content(ByteBuf bytes, End end);
 
-    /// The socket takes more, or doesn't any longer.
+    /// Called when the channel's writability changes.
     default void writabilityChanged() {}
 
-    /// The connection is gone.
+    /// Called when the connection is closed.
     default void cut() {}
 }

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// The state that all connections of the peer port share: the checks of a request's sender, and the limits on what is
 /// received concurrently. Thread-safe.
 final class HandlerContext {
-    /// Of all posted messages that are being received, those with a database behind them included; each alone is
-    /// bounded too.
+    /// The limit on the total size of posted messages being received, including snapshot messages. Each message has
+    /// its own limit too.
     static final long MAX_POSTED_BYTES = 256L << 20;
 
-    /// Databases that are being received; each takes a thread.
+    /// The maximum number of databases received concurrently. Each occupies a thread.
     private static final int MAX_DATABASES = 4;
 
     private final PeerTransport transport;
@@ -29,7 +29,7 @@ final class HandlerContext {
         this.transport = transport;
     }
 
-    /// Null while the member is not open.
+    /// Returns the transport's context, or null while the member is not running.
     @Nullable
     PeerContext around() {
         return transport.around();
@@ -40,13 +40,13 @@ final class HandlerContext {
         return transport.peer(id);
     }
 
-    /// Whether a request's sender speaks a release and of a cluster that this member can take part in.
+    /// The result of checking that a request's sender has a compatible version and the same cluster ID.
     sealed interface Check {
         record Passed() implements Check {}
 
         record Refused(String why) implements Check {}
 
-        /// A header that no member writes.
+        /// A malformed version header, which no member sends.
         record Garbage() implements Check {}
     }
 
@@ -90,7 +90,7 @@ final class HandlerContext {
         return new Check.Passed();
     }
 
-    /// The sender can be answered from now on, even if it is no member yet.
+    /// Registers the sender as a remote, so that this member can respond even if it is not in the membership yet.
     void addRemote(HttpHeaders headers) {
         var from = id(headers.get(RequestFactory.SERVER_FROM, ""));
         if (from != null) {
@@ -105,7 +105,7 @@ final class HandlerContext {
         }
     }
 
-    /// Null when that is no id.
+    /// Parses a hexadecimal member ID, and returns null if it is malformed.
     static @Nullable Long id(String hex) {
         if (!hex.matches("[0-9a-fA-F]{1,32}")) {
             return null;
@@ -117,7 +117,7 @@ final class HandlerContext {
         }
     }
 
-    /// False when too many bytes are under way already.
+    /// Reserves bytes for a posted message. Returns false if too many are already in flight.
     boolean take(int bytes) {
         if (postedBytes.addAndGet(bytes) > MAX_POSTED_BYTES) {
             postedBytes.addAndGet(-bytes);

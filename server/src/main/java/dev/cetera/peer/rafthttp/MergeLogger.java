@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A logger that writes a repeated line once, and then once a second with its repeat count. Guarded by itself.
 final class MergeLogger {
-    /// What others send may be in a line; there is no end to that.
+    /// The maximum number of distinct lines tracked. Lines can contain text from peers, so their variety is unbounded.
     private static final int MAX_LINES = 1000;
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -53,7 +53,7 @@ final class MergeLogger {
         error(text, null);
     }
 
-    /// As above, with the form for the structured log formats.
+    /// Logs an error, or a warning where etcd does, with an event for the structured log formats.
     void error(String text, @Nullable LogEvent event) {
         log.log(Feature.PEER_FAILURES_ARE_WARNINGS.in(release.get()) ? LogLevel.WARNING : LogLevel.ERROR, text, event);
     }
@@ -74,17 +74,19 @@ final class MergeLogger {
         log.debug(text);
     }
 
-    /// A warning that may come often.
+    /// Logs a warning and merges its repeats.
     void merged(String text) {
         merged(LogLevel.WARNING, text);
     }
 
-    /// @param level info or worse
+    /// Logs a line and merges its repeats.
+    ///
+    /// @param level INFO or higher
     void merged(LogLevel level, String text) {
         merged(level, text, null);
     }
 
-    /// As above, with the form of the first line for the structured log formats.
+    /// Logs a line and merges its repeats. Only the first occurrence uses the structured event.
     void merged(LogLevel level, String text, @Nullable LogEvent event) {
         var line = new Line(level, text);
         synchronized (this) {
@@ -109,7 +111,7 @@ final class MergeLogger {
         }
     }
 
-    /// Writes how often lines came again; called once a second.
+    /// Logs the repeat counts. Called once a second.
     void summarise() {
         var now = time.nanos();
         List<Line> summaries = new ArrayList<>();

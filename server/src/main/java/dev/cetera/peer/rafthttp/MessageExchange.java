@@ -78,7 +78,7 @@ final class MessageExchange implements Exchange {
         }
     }
 
-    /// Lets go of the body.
+    /// Releases the buffered body.
     @Override
     public void cut() {
         if (body != null) {

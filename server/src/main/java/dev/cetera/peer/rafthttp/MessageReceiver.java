@@ -14,11 +14,11 @@ final class MessageReceiver {
 
     enum Outcome {
         TAKEN,
-        /// Nothing that raft needs to know: it was ignored.
+        /// The message is irrelevant to raft and was ignored.
         IGNORED,
-        /// It is wrong here, as the log says.
+        /// The message is invalid for this member; the reason was logged.
         REFUSED,
-        /// The member has no room for it, or no use.
+        /// The member dropped the message, for example because its queue is full.
         NOT_TAKEN
     }
 
@@ -29,7 +29,7 @@ final class MessageReceiver {
         this.meters = meters;
     }
 
-    /// What a stream from `peer` carried: it speaks for itself, or passes on what a third member asked.
+    /// Handles a message from the stream of `peer`, which must be its sender or be forwarding another member's request.
     Outcome fromStream(Decoded decoded, long peer) {
         if (decoded instanceof Decoded.RaftMessage(Message message)
                 && message.from() != peer
@@ -74,7 +74,7 @@ final class MessageReceiver {
         return Outcome.NOT_TAKEN;
     }
 
-    /// Whether it is for this member and its sender may speak; if not, the log says why.
+    /// Returns whether a message is addressed to this member and its sender was not removed. Logs the reason otherwise.
     boolean accepts(Message message) {
         if (receiver.membership().isRemoved(message.from())) {
             serverLog.merged("reject message from removed member " + MemberId.text(message.from()));

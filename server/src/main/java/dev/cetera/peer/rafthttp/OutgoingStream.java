@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class OutgoingStream {
     static final int QUEUE = 4096;
 
-    /// Messages after which there is a flush though more wait.
+    /// The number of messages after which the channel is flushed even if more are queued.
     private static final int FLUSH_AFTER = QUEUE / 2;
 
-    /// Small messages share a buffer of this size, and so a chunk of HTTP.
+    /// The size of the buffer, and thus of the HTTP chunk, that small messages share.
     private static final int BATCH_BYTES = 32 * 1024;
 
-    /// What a message takes beside the data of its entries, more or less.
+    /// The approximate size of a message, excluding the data of its entries.
     private static final int MESSAGE_WEIGHT = 128;
 
     private static final int ENTRY_WEIGHT = 64;
@@ -42,23 +42,25 @@ final class OutgoingStream {
     private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicBoolean awake = new AtomicBoolean();
 
-    // ---- event loop only ----
+    // Confined to the event loop
     private @Nullable Sink sink;
     private @Nullable Future<?> heartbeats;
 
-    /// Who is told what happens here.
+    /// The listener for this stream's events.
     interface Sink {
         void written(long bytes);
 
         /// See [TransportMetrics#appendsSent].
         default void appendsWritten(int count, long bytes, long nanos) {}
 
-        /// Once, and not after [OutgoingStream#close]: the connection is gone.
+        /// Reports that the connection was lost. Called at most once, and never after [OutgoingStream#close].
         void lost(String why);
     }
 
-    /// @param maxBytes       of messages that wait
-    /// @param heartbeatNanos between two signs of life
+    /// Creates a stream that is not yet started.
+    ///
+    /// @param maxBytes the limit on the size of queued messages
+    /// @param heartbeatNanos the interval between link heartbeats
     OutgoingStream(Channel channel, StreamType kind, long maxBytes, long heartbeatNanos) {
         this.channel = channel;
         this.frames = kind.writer();
@@ -66,7 +68,7 @@ final class OutgoingStream {
         this.heartbeatNanos = heartbeatNanos;
     }
 
-    /// From now on messages are written.
+    /// Starts writing messages and link heartbeats.
     void start(Sink newSink) {
         sink = newSink;
         heartbeats = channel.eventLoop()
@@ -75,7 +77,7 @@ final class OutgoingStream {
         drain();
     }
 
-    /// False when there is no room. Nothing is written before [#wake].
+    /// Queues a message, and returns false if the queue is full. Nothing is written until [#wake].
     boolean offer(Message message) {
         long weight = weight(message);
         if (queued.incrementAndGet() > QUEUE) {
@@ -119,9 +121,9 @@ final class OutgoingStream {
         return queued.get() > 0;
     }
 
-    /// Writes what waits, as far as the socket takes it. Called again when it takes more.
+    /// Writes queued messages while the channel is writable. Called again when it becomes writable.
     void drain() {
-        awake.set(false); // whoever offers from here on wakes again
+        awake.set(false); // any later offer schedules another drain
         var to = sink;
         if (to == null || queue.isEmpty() || !channel.isWritable()) {
             return;
@@ -169,7 +171,7 @@ final class OutgoingStream {
         }
     }
 
-    /// Unconditional, as in etcd; only what the socket doesn't take is not made longer by it.
+    /// Sends a link heartbeat regardless of other traffic, as in etcd. Skipped only while the channel is not writable.
     private void heartbeat() {
         if (channel.isWritable()) {
             var sign = channel.alloc().directBuffer(64);
@@ -194,7 +196,7 @@ final class OutgoingStream {
         }
     }
 
-    /// From any thread: ends the stream without telling anybody.
+    /// Closes the stream without notifying the sink. Callable from any thread.
     void close() {
         channel.eventLoop().execute(() -> {
             stop();

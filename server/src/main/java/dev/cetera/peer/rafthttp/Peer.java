@@ -23,7 +23,9 @@ final class Peer {
     private final SnapshotSender snapshots;
     private final List<Prober> probers;
 
-    /// @param loop of all connections that are opened to it
+    /// Creates a peer and starts its stream readers and probers.
+    ///
+    /// @param loop the event loop of all outgoing connections to the peer
     Peer(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
         this.id = id;
         this.around = around;
@@ -49,7 +51,7 @@ final class Peer {
         around.log().info("started peer " + shown());
     }
 
-    /// Puts a message into the queue of one channel, or drops it. Nothing is written before [#wake].
+    /// Queues a message on one channel, or drops it. Nothing is written until [#wake].
     void send(Message message) {
         var channel = StreamType.APPEND.buffer;
         var offerResult =
@@ -77,7 +79,7 @@ final class Peer {
         }
     }
 
-    /// What was sent is written from now on.
+    /// Starts writing the queued messages.
     void wake() {
         appends.wake();
         messages.wake();
@@ -88,7 +90,7 @@ final class Peer {
         snapshots.send(snapshot);
     }
 
-    /// The other side's request for a stream was accepted; on that connection's event loop.
+    /// Attaches a stream that the peer has requested. Called on that connection's event loop.
     void attach(StreamType kind, OutgoingStream stream) {
         (kind == StreamType.APPEND ? appends : messages).attach(stream);
     }
@@ -102,12 +104,12 @@ final class Peer {
         loop.execute(() -> probers.forEach(prober -> prober.update(picker)));
     }
 
-    /// Whether the other side reads this stream now.
+    /// Returns whether the peer is currently reading the given stream.
     boolean serves(StreamType kind) {
         return (kind == StreamType.APPEND ? appends : messages).isAttached();
     }
 
-    /// Whether this member reads the stream that carries the peer's heartbeats.
+    /// Returns whether this member is reading the stream that carries the peer's heartbeats.
     boolean isReceiving() {
         return messageReader.isEstablished();
     }

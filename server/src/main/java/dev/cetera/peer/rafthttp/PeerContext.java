@@ -35,8 +35,8 @@ record PeerContext(
                 options.release().get());
     }
 
-    /// By which whoever doesn't know this member yet answers it: those that the cluster has, once it is known to
-    /// be in one. The flag counts at the first start, and is often left out later.
+    /// Returns the URLs at which a peer that does not know this member yet can respond. The URLs in the membership
+    /// take precedence, because the flag applies only to the first start and is often omitted later.
     private List<String> peerUrls() {
         var member = inbound.membership().member(inbound.memberId());
         var urls = member == null ? null : PeerUrl.parseAll(member.peerUrls());

@@ -32,7 +32,7 @@ public record PeerOptions(
         advertised = List.copyOf(advertised);
     }
 
-    /// As etcd has it.
+    /// Returns options with etcd's defaults.
     public static PeerOptions of(List<String> advertised, long electionNanos) {
         return new PeerOptions(
                 advertised,
@@ -45,20 +45,20 @@ public record PeerOptions(
                 () -> Releases.DEFAULT);
     }
 
-    /// Sets the release that this member names in its headers.
+    /// Sets the release that this member reports in its headers.
     public PeerOptions withRelease(Supplier<Version> presented) {
         return new PeerOptions(
                 advertised, dialNanos, silenceNanos, retryNanos, probeNanos, postedBytes, queuedBytes, presented);
     }
 
-    /// Returns a copy that tolerates silence for the longer of two timeouts, and at least for the default.
+    /// Returns a copy whose idle timeout is the longer of two timeouts, and at least the default.
     public PeerOptions withTimeouts(Duration read, Duration write) {
         long longest = Math.max(DEFAULT_SILENCE_NANOS, Math.max(read.toNanos(), write.toNanos()));
         // Multiples of the timeout must not overflow.
         return withSilenceNanos(Math.min(longest, TimeUnit.DAYS.toNanos(365)));
     }
 
-    /// How long a peer can be assumed to tolerate silence. Its timeout may be the default although ours is longer.
+    /// Returns the idle timeout to assume for a peer, which may use the default even if ours is longer.
     long peerSilenceNanos() {
         return Math.min(silenceNanos, DEFAULT_SILENCE_NANOS);
     }

@@ -29,8 +29,10 @@ final class PeerStatus {
         }
     }
 
-    /// @param source the channel, `stream MsgApp v2` say
-    /// @param action what failed: dial, read, write, heartbeat or post
+    /// Marks the peer inactive and logs the failure.
+    ///
+    /// @param source the channel, such as `stream MsgApp v2`
+    /// @param action the operation that failed: dial, read, write, heartbeat or post
     synchronized void deactivate(String source, String action, String reason) {
         var text = "failed to " + action + " " + shown + " on " + source + " (" + reason + ")";
         if (since.isEmpty()) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe; only [#close] blocks.
 public final class PeerTransport implements RaftTransport, AutoCloseable {
-    /// Whoever knows the cluster's id can be a remote; there is no use for many.
+    /// The maximum number of remotes. Any sender that knows the cluster ID can become one, and few are ever needed.
     private static final int MAX_REMOTES = 64;
 
     private static final long STOP_SECONDS = 2;
@@ -66,8 +66,10 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    /// @param eventLoops whose event loops carry all connections; closed by its owner, after this one
-    /// @param tls       for connections to members whose URLs are `https` or `unixs`
+    /// Creates a transport that is not yet started.
+    ///
+    /// @param eventLoops the event loops of all connections; their owner closes them after this transport
+    /// @param tls the TLS settings for `https` and `unixs` URLs
     public PeerTransport(
             EventLoops eventLoops, ClientTls tls, PeerOptions options, TransportMetrics meters, TimeSource time) {
         this.eventLoops = eventLoops;
@@ -81,7 +83,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         context = new HandlerContext(this);
     }
 
-    /// Opens the connections to all members and takes theirs. Called once.
+    /// Connects to all members and starts accepting their connections. Called once.
     public synchronized void start(RaftReceiver receiver) {
         var messageReceiver = new MessageReceiver(receiver, log, serverLog, meters);
         var dialer = new Dialer(eventLoops, tls, options.dialNanos(), InetAddress::getAllByName, files);
@@ -103,11 +105,11 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         remotes(remotesBefore);
     }
 
-    /// The handler for one new connection of the peer port, right behind its [HttpServerCodec] and in front of
-    /// any aggregator: it serves the paths under `/raft`, passes the parts of every other request on, and
-    /// closes a connection on which nothing moves for 5 s while the client should send or read. So the port
-    /// needs no deadline of its own for HTTP/1.1; one that stood behind this handler would not see the streams
-    /// and must not close them.
+    /// Returns the handler for a new connection on the peer port. It belongs directly after the [HttpServerCodec]
+    /// and before any aggregator. It serves the paths under `/raft`, passes all other requests on, and closes a
+    /// connection that makes no progress for 5 s while the client should be sending or reading. The port therefore
+    /// needs no HTTP/1.1 timeout of its own; a timeout after this handler would not see the streams and must not
+    /// close them.
     ///
     /// [HttpServerCodec]: io.netty.handler.codec.http.HttpServerCodec
     public ChannelHandler newHandler() {
@@ -148,7 +150,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         }
     }
 
-    /// To nobody.
+    /// Discards a snapshot for an unknown peer and reports the failure.
     private void drop(OutgoingSnapshot snapshot) {
         try {
             snapshot.database().close();
@@ -235,7 +237,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         return remotes.values().stream().map(Remote::member).toList();
     }
 
-    /// Somebody with this id said so, or was found among the members. Whoever is a member is none.
+    /// Adds a remote from a request's headers or a fetched member list. Does nothing if the ID is already a peer.
     synchronized void addRemote(long id, List<String> peerUrls) {
         var known = around;
         if (known == null || closed || id == 0 || id == known.inbound().memberId()) {
@@ -273,13 +275,13 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         return peers.get(id);
     }
 
-    /// Null before [#start] and after [#close].
+    /// Returns the shared context, or null before [#start] and after [#close].
     @Nullable
     PeerContext around() {
         return around;
     }
 
-    /// Closes all connections. What arrives after that is refused.
+    /// Closes all connections. Later requests are rejected.
     @Override
     public void close() {
         synchronized (this) {

@@ -18,7 +18,8 @@ final class Pipeline {
     private static final int IN_FLIGHT = 4;
     private static final int QUEUE = 64;
 
-    /// A member without a leader holds a forwarded proposal back; longer than this it is given up.
+    /// The request timeout, as a multiple of the idle timeout. It is longer because a member without a leader
+    /// delays its response to a forwarded proposal.
     private static final int ANSWER_SILENCES = 2;
 
     private final long peer;
@@ -29,7 +30,7 @@ final class Pipeline {
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
 
-    // ---- event loop only ----
+    // Confined to the event loop
     private final PeerHttpClient http;
     private int inFlight;
 
@@ -43,7 +44,7 @@ final class Pipeline {
         around.log().info("started HTTP pipelining with peer " + Long.toHexString(peer));
     }
 
-    /// False when too many wait already. Nothing is sent before [#wake].
+    /// Queues a message, and returns false if the queue is full. Nothing is sent until [#wake].
     boolean offer(Message message) {
         if (queued.incrementAndGet() > QUEUE) {
             queued.decrementAndGet();
@@ -111,10 +112,10 @@ final class Pipeline {
         }
     }
 
-    /// On the event loop.
+    /// Drops the queued messages and closes the connections. Must be called on the event loop.
     void close() {
         queue.clear();
-        queued.set(QUEUE); // nothing is taken any more
+        queued.set(QUEUE); // makes every later offer fail
         http.close();
         around.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peer));
     }

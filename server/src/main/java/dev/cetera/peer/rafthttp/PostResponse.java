@@ -15,7 +15,7 @@ final class PostResponse {
 
     private PostResponse() {}
 
-    /// Null when the message arrived, else why it did not.
+    /// Returns why a post failed, or null if it was delivered.
     static @Nullable String failure(
             PeerHttpClient.Response answer, PeerUrl url, String path, long to, PeerContext around) {
         return switch (answer.status()) {
@@ -30,7 +30,9 @@ final class PostResponse {
         };
     }
 
-    /// @param role what the log calls the other member: `remote` for posts, `peer` for streams
+    /// Logs a 412 response and returns its error text.
+    ///
+    /// @param role the log's term for the other member: `remote` for posts, `peer` for streams
     static String precondition(String body, String clusterId, long to, PeerContext around, String role) {
         var text = line(body);
         switch (text) {
@@ -62,7 +64,7 @@ final class PostResponse {
         return text;
     }
 
-    /// Without the line end that goes with it.
+    /// Returns the body without its trailing newline.
     static String line(String body) {
         return body.endsWith("\n") ? body.substring(0, body.length() - 1) : body;
     }

@@ -20,7 +20,7 @@ final class Prober {
     private static final long LOOK_WHEN_WELL = TimeUnit.SECONDS.toNanos(30);
     private static final long LOOK_WHEN_NOT = TimeUnit.SECONDS.toNanos(5);
 
-    /// Weight of a new round trip in the average: one eighth.
+    /// The inverse weight of a new sample in the moving average of the round-trip time.
     private static final int SMOOTHING = 8;
 
     private final long peer;
@@ -38,7 +38,9 @@ final class Prober {
     private long roundTripNanos;
     private long clockDifferenceNanos;
 
-    /// @param name as etcd's log lines have it
+    /// Creates a prober that is not yet started.
+    ///
+    /// @param name the prober's name in etcd's log messages
     Prober(long peer, String name, UrlPicker picker, PeerContext around, EventLoop loop) {
         this.peer = peer;
         this.name = name;
@@ -79,7 +81,7 @@ final class Prober {
         });
     }
 
-    /// `<nil>` when the answer is good, as etcd prints no error.
+    /// Processes a probe response. Returns the error text, or `<nil>` on success, which is how Go prints a nil error.
     private String read(PeerHttpClient.Response response, long tookNanos) {
         if (response.status() != 200) {
             return "got unexpected HTTP status code " + response.status();

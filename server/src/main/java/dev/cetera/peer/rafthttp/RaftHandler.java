@@ -25,18 +25,18 @@ final class RaftHandler extends ChannelDuplexHandler {
     private final HandlerContext context;
     private final long silenceNanos;
 
-    /// The one that is being received or answered, and its answer.
+    /// The current exchange, which is being received or responded to.
     private @Nullable Exchange exchange;
 
     private @Nullable Responder responder;
 
-    /// The parts of a request go to the handlers behind this one.
+    /// Whether the parts of the current request go to the next handlers in the pipeline.
     private boolean passing;
 
-    /// Requests that were passed on and are not answered.
+    /// The number of requests that were passed on and still await a response.
     private int passed;
 
-    /// What the socket had taken of a message when it was last asked.
+    /// The number of bytes of the current outbound message that the socket had accepted at the last check.
     private long taken;
 
     RaftHandler(HandlerContext context, long silenceNanos) {
@@ -100,7 +100,7 @@ final class RaftHandler extends ChannelDuplexHandler {
             passing = true;
             passed++;
         } else if (passed > 0 || exchange != null) {
-            var _ = ctx.close(); // none of ours does that
+            var _ = ctx.close(); // members never pipeline requests
         } else {
             var of = new Responder(ctx, request, () -> exchange = null);
             responder = of;
@@ -139,14 +139,14 @@ final class RaftHandler extends ChannelDuplexHandler {
         }
     }
 
-    /// Whether the socket takes nothing of what waits. That no message was taken in full says little: a long one
-    /// may be under way for long.
+    /// Returns whether pending writes have made no progress since the last check. A writer-idle event alone is not
+    /// enough, because a large message can take long to write completely.
     private boolean isStuck(Channel channel, IdleStateEvent idle) {
         var buffer = channel.unsafe().outboundBuffer();
         if (buffer == null || buffer.totalPendingWriteBytes() == 0) {
             return false;
         }
-        long before = idle.isFirst() ? 0 : taken; // the first since a message was taken in full
+        long before = idle.isFirst() ? 0 : taken; // first event since a write completed
         taken = buffer.currentProgress();
         return taken == before;
     }
@@ -174,7 +174,7 @@ final class RaftHandler extends ChannelDuplexHandler {
         if (exchange == null) {
             ctx.fireExceptionCaught(cause);
         } else {
-            var _ = ctx.close(); // it broke: nobody is left to tell
+            var _ = ctx.close(); // the connection is broken, so no response is possible
         }
     }
 }

@@ -30,7 +30,7 @@ final class Remote {
         return Member.of(id, urls.stream().map(PeerUrl::toString).toList(), "");
     }
 
-    /// Nothing is written before [#wake].
+    /// Queues a message or drops it. Nothing is written until [#wake].
     void send(Message message) {
         if (!pipeline.offer(message)) {
             around.meters().sendFailed(id);

@@ -120,17 +120,17 @@ final class RequestDispatcher {
         }
         responder.streamHead();
         var attachment = new Attachment(responder, peer, kind, around);
-        responder.ctx().flush(); // whoever sees the answer can rely on the stream
+        responder.ctx().flush(); // flush after attaching, so the stream is usable once the peer sees the response
         return attachment;
     }
 
-    /// As a Go member does, whose handler dies of such a header.
+    /// Closes the connection without a response, like etcd, whose handler panics on a malformed version header.
     private Exchange hangUp() {
         var _ = responder.ctx().close();
         return (_, _) -> {};
     }
 
-    /// A stream that is being served: the other side only listens.
+    /// The exchange of an attached stream, on which the peer only reads.
     private static final class Attachment implements Exchange {
         private final OutgoingStream stream;
 

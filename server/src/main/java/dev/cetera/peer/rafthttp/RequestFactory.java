@@ -45,7 +45,7 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
         return request;
     }
 
-    /// Its body follows in chunks.
+    /// Returns the head of a snapshot request, whose body follows in chunks.
     HttpRequest snapshot(PeerUrl url) {
         var request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, SNAPSHOT_PATH);
         identify(request.headers(), url)

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes the response to one request and tracks when both are complete. Confined to the connection's event loop.
 final class Responder {
-    /// Of a body that nobody wants; after that the connection is closed.
+    /// The maximum number of body bytes to discard before the connection is closed.
     private static final int MAX_UNWANTED = 1 << 20;
 
     private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
@@ -44,7 +44,9 @@ final class Responder {
     private @Nullable String clusterId;
     private @Nullable Version release;
 
-    /// @param over called when the request has ended and was answered
+    /// Creates a responder for one request.
+    ///
+    /// @param over called once both the request and the response are complete
     Responder(ChannelHandlerContext ctx, HttpRequest request, Runnable over) {
         this.ctx = ctx;
         this.method = request.method();
@@ -57,12 +59,12 @@ final class Responder {
         return ctx;
     }
 
-    /// From now on answers say of which cluster this member is.
+    /// Adds the cluster ID header to subsequent responses.
     void sayCluster(long id) {
         clusterId = Long.toHexString(id);
     }
 
-    /// From now on answers say which release this member runs.
+    /// Adds the server version header to subsequent responses.
     void sayVersion(Version presented) {
         release = presented;
     }
@@ -80,8 +82,8 @@ final class Responder {
         return answered;
     }
 
-    /// What is left of a request that is answered already. It is read, for an end of the connection with bytes
-    /// unread would take the answer with it.
+    /// Discards body bytes that arrive after the response. They must be read, because closing a socket with unread
+    /// bytes resets the connection and can lose the response.
     void discard(ByteBuf bytes) {
         unwanted += bytes.readableBytes();
         if (unwanted > MAX_UNWANTED) {
@@ -98,7 +100,7 @@ final class Responder {
         }
     }
 
-    /// The client waits to be told that its body is wanted.
+    /// Sends `100 Continue` if the client expects it.
     void invite() {
         if (continueExpected) {
             var go = new DefaultFullHttpResponse(
@@ -107,12 +109,14 @@ final class Responder {
         }
     }
 
-    /// An error, as a line of text.
+    /// Sends an error response with one line of text.
     Exchange refuse(int status, String line) {
         return refuse(status, line, null);
     }
 
-    /// @param allow the only method that there is, for a 405
+    /// Sends an error response with an optional `Allow` header.
+    ///
+    /// @param allow the allowed method for a 405, or null
     Exchange refuse(int status, String line, @Nullable String allow) {
         var response = text(status, "text/plain; charset=utf-8", line + "\n");
         response.headers().set("X-Content-Type-Options", "nosniff");
@@ -122,7 +126,7 @@ final class Responder {
         return send(response);
     }
 
-    /// An error after which the connection is of no use.
+    /// Sends an error response and closes the connection.
     void refuseAndClose(int status, String line) {
         keepAlive = false;
         refuse(status, line);
@@ -136,7 +140,7 @@ final class Responder {
         send(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.NO_CONTENT, Unpooled.EMPTY_BUFFER));
     }
 
-    /// The head of an answer that goes on as long as the connection. It leaves with the next flush.
+    /// Writes the head of a response that lasts as long as the connection. Does not flush.
     void streamHead() {
         var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         headers(response.headers()).set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);

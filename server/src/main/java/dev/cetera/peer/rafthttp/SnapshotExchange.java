@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the connection's event loop, except [#receive], which runs on that thread.
 final class SnapshotExchange implements Exchange {
-    /// Bytes that wait for the disk before reading pauses, and below which it goes on.
+    /// The high watermark of bytes queued for the disk, above which reading pauses until the low watermark.
     private static final int MANY_WAITING = 1 << 20;
 
     private static final int FEW_WAITING = MANY_WAITING / 4;
@@ -35,13 +35,13 @@ final class SnapshotExchange implements Exchange {
     private final AtomicInteger waiting = new AtomicInteger();
     private final long startNanos;
     private MessageFrameReader frames = new MessageFrameReader();
-    /// Of what all posted messages may hold. The message is kept as long as its database is received.
+    /// The bytes reserved from the limit on posted messages. The message is held while its database is received.
     private int taken;
 
     private boolean receiving;
     private boolean ended;
 
-    /// What the thread is given.
+    /// An item in the queue of the writing thread.
     private sealed interface Part {
         record Bytes(ByteBuf bytes) implements Part {}
 
@@ -121,7 +121,7 @@ final class SnapshotExchange implements Exchange {
         responder.refuse(status, line);
     }
 
-    /// Lets go of what has come of the message: the rest of the request may take its time.
+    /// Releases the partly received message now, because the rest of the request may be slow to arrive.
     private void forget() {
         frames = new MessageFrameReader();
         context.release(taken);
@@ -153,7 +153,7 @@ final class SnapshotExchange implements Exchange {
         }
     }
 
-    // ---- the thread that may wait ----
+    // Writing thread
 
     private void receive(Message.InstallSnapshot install, int messageSize) {
         var shown = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
@@ -190,7 +190,7 @@ final class SnapshotExchange implements Exchange {
         end(failure, cut);
     }
 
-    /// All bytes up to the end; -1 when they were cut off.
+    /// Writes the database up to the end of the body. Returns its size, or -1 if the request was aborted.
     private long write(SnapshotSink inlet) throws IOException, InterruptedException {
         long total = 0;
         while (true) {
@@ -224,7 +224,7 @@ final class SnapshotExchange implements Exchange {
         }
     }
 
-    /// Nothing more is taken; the sender is told how it went, if it is still there.
+    /// Discards any further content and responds to the sender, unless the request was aborted.
     private void end(@Nullable String failure, boolean cut) {
         channel.eventLoop().execute(() -> {
             ended = true;

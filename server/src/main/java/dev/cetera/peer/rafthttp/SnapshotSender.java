@@ -106,7 +106,7 @@ final class SnapshotSender {
         around.inbound().snapshotDelivered(peer, false);
     }
 
-    /// Null when the other side has it.
+    /// Posts a snapshot. Returns null on success, and the error text otherwise.
     private @Nullable String post(@Nullable PeerUrl url, OutgoingSnapshot snapshot, int messageSize) {
         if (url == null) {
             return "no usable peer URL";
@@ -138,7 +138,7 @@ final class SnapshotSender {
             Thread.currentThread().interrupt();
             return "stopped";
         } catch (RuntimeException | Error broken) {
-            // The other member is sent nothing until raft has been told how this ended.
+            // Always report an outcome: raft pauses replication to the peer until it gets one.
             return String.valueOf(broken);
         } finally {
             snapshotUpload = null;

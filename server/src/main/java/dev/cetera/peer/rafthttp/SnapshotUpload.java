@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotUpload {
     private static final int PIECE = 64 * 1024;
 
-    /// The receiver may be slow to write, but has to take something now and then.
+    /// How long the channel may stay unwritable. The receiver's disk may be slow, but it must make some progress.
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /// The receiver syncs what it got, and reads all of it more than once, before it answers: this much time for
-    /// any size, and more for each byte, by a slow disk. One that is gone is noticed earlier
-    /// ([dev.cetera.peer.client.Dialer]).
+    /// The base response timeout, which is extended per byte at the rate of a slow disk. The receiver syncs the
+    /// database and reads it several times before it responds. TCP keepalive detects a dead receiver earlier; see
+    /// [dev.cetera.peer.client.Dialer].
     private static final long ANSWER_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private static final long CHECKED_BYTES_PER_SECOND = 5_000_000;
@@ -83,7 +83,7 @@ final class SnapshotUpload {
         return open().alloc().directBuffer(size);
     }
 
-    /// Reads the next bytes and writes them; -1 at the end.
+    /// Copies the next chunk from the source to the connection. Returns its size, or -1 at the end.
     int copy(SnapshotSource from) throws IOException, InterruptedException {
         var piece = allocate(PIECE);
         boolean handedOn = false;
@@ -102,7 +102,7 @@ final class SnapshotUpload {
         }
     }
 
-    /// Waits until the connection takes more, and takes `piece` over in any case.
+    /// Waits until the channel is writable and writes `piece`. Takes ownership of the buffer even on failure.
     void write(ByteBuf piece) throws PeerException, InterruptedException {
         Channel to;
         try {
@@ -128,7 +128,7 @@ final class SnapshotUpload {
         return to;
     }
 
-    /// An answer before the end is a refusal.
+    /// Throws if the upload has failed. A response before the end of the body is a rejection.
     @GuardedBy("this")
     private void throwIfOver() throws PeerException {
         if (failure != null) {
@@ -140,12 +140,12 @@ final class SnapshotUpload {
         }
     }
 
-    /// How long the answer to a body of so many bytes may take.
+    /// Returns the response timeout for a body of the given size.
     static long answerNanos(long bytes) {
         return ANSWER_NANOS + TimeUnit.SECONDS.toNanos(bytes / CHECKED_BYTES_PER_SECOND);
     }
 
-    /// Ends the body, which had so many bytes, and waits for the answer.
+    /// Ends a body of the given size and waits for the response.
     synchronized PeerHttpClient.Response finish(long bytes) throws PeerException, InterruptedException {
         long most = answerNanos(bytes);
         var _ = open().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
@@ -168,7 +168,7 @@ final class SnapshotUpload {
         return channel;
     }
 
-    /// Cuts it off, if it is not over. From any thread.
+    /// Closes the connection, which aborts an unfinished upload. Callable from any thread.
     synchronized void close() {
         fail("stopped");
         if (channel != null) {

@@ -78,7 +78,7 @@ final class StreamReader {
         });
     }
 
-    /// Not at once if the last attempt was just now.
+    /// Schedules the next attempt, at least one retry interval after the start of the last.
     private void again(long lastNanos) {
         if (!closed) {
             long wait = Math.max(0, lastNanos + around.options().retryNanos() - System.nanoTime());
@@ -98,8 +98,8 @@ final class StreamReader {
         return Long.toHexString(peer);
     }
 
-    /// One connection, from the dialling to its end. Sharable, as the dialler sets up a connection for each address
-    /// that it tries: only the one that comes about has events.
+    /// One connection attempt, from the dial to the end of the stream. It is sharable because the dialer sets up a
+    /// pipeline for each address that it tries; only the channel that connects fires events.
     @Sharable
     private final class Attempt extends ChannelInboundHandlerAdapter {
         private final @Nullable PeerUrl url;
@@ -232,7 +232,7 @@ final class StreamReader {
             }
         }
 
-        /// A member too old to have streams; not worth a line.
+        /// Retries without logging, because the peer's version is too old to support streams.
         private void unsupported() {
             if (finish()) {
                 again(startNanos);
@@ -246,7 +246,9 @@ final class StreamReader {
             }
         }
 
-        /// @param why null when the other side ended the stream properly
+        /// Ends the attempt and schedules the next.
+        ///
+        /// @param why the error, or null if the peer ended the stream cleanly
         private void end(String action, @Nullable String why) {
             if (frames == null) {
                 notDialed(why == null ? "EOF" : why);

@@ -9,18 +9,18 @@ import dev.cetera.peer.codec.MessageFrameWriter;
 
 /// The two streams that a member requests from each peer and then reads. Immutable.
 enum StreamType {
-    /// Every message, each with all of its fields.
+    /// Carries any message, with all of its fields.
     MESSAGE("message", "stream Message", "streamMsg"),
-    /// Appends alone, most of them without what both ends know already.
+    /// Carries only appends, and omits from most of them the fields that both ends already know.
     APPEND("msgapp", "stream MsgApp v2", "streamMsgAppV2");
 
-    /// The last part but one of the path.
+    /// The second-to-last segment of the request path.
     final String path;
 
-    /// As in log lines about connections.
+    /// The name in log messages about connections.
     final String shown;
 
-    /// As in log lines about dropped messages.
+    /// The name in log messages about dropped messages.
     final String buffer;
 
     StreamType(String path, String shown, String buffer) {
@@ -33,8 +33,10 @@ enum StreamType {
         return this == MESSAGE ? new MessageFrameWriter() : new AppendFrameWriter();
     }
 
-    /// @param local  this member
-    /// @param remote the one that writes
+    /// Returns a new frame reader.
+    ///
+    /// @param local this member's ID
+    /// @param remote the ID of the peer that writes the stream
     FrameReader reader(long local, long remote) {
         return this == MESSAGE ? new MessageFrameReader() : new AppendFrameReader(local, remote);
     }

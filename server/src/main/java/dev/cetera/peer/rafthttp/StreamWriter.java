@@ -22,7 +22,7 @@ final class StreamWriter {
     enum OfferResult {
         TAKEN,
         FULL,
-        /// Nobody reads this stream.
+        /// No stream is attached.
         DETACHED
     }
 
@@ -34,8 +34,8 @@ final class StreamWriter {
         around.log().info("started streaming with peer " + shown() + " (writer)");
     }
 
-    /// Takes over a request that was answered with 200, on its connection's event loop. The one before is
-    /// closed: its reader has given it up, or is somebody else with the same name.
+    /// Attaches a stream whose request was accepted; called on its connection's event loop. Closes the previous
+    /// stream, whose reader has abandoned it or is another process with the same member ID.
     void attach(OutgoingStream stream) {
         OutgoingStream before;
         synchronized (this) {
@@ -96,14 +96,14 @@ final class StreamWriter {
         giveUp(stream);
     }
 
-    /// What waits in it is lost.
+    /// Reports the peer as unreachable if the stream still has queued messages, which are lost.
     private void giveUp(OutgoingStream stream) {
         if (stream.hasQueued()) {
             around.inbound().unreachable(peer);
         }
     }
 
-    /// Nothing is written before [#wake].
+    /// Queues a message on the attached stream. Nothing is written until [#wake].
     OfferResult offer(Message message) {
         var stream = served;
         if (stream == null) {

@@ -2,40 +2,40 @@ package dev.cetera.peer.rafthttp;
 
 /// Records the metrics of peer traffic. Thread-safe; no method blocks.
 public interface TransportMetrics {
-    /// Bytes of messages went out.
+    /// Records message bytes sent.
     void sent(long to, long bytes);
 
-    /// Bytes of messages came in; `from` is 0 when it could not be told.
+    /// Records message bytes received; `from` is 0 if the sender is unknown.
     void received(long from, long bytes);
 
-    /// Appends were written together, which took `nanos`. [#sent] counts their bytes too.
+    /// Records a batch of appends that took `nanos` to write. [#sent] counts their bytes too.
     default void appendsSent(long to, int count, long bytes, long nanos) {}
 
-    /// An append was accepted; `bytes` is an estimate.
+    /// Records an accepted append; `bytes` is an estimate.
     default void appendReceived(long bytes) {}
 
-    /// A message for `to` was lost on this side.
+    /// Records that a message for `to` was dropped or could not be sent.
     void sendFailed(long to);
 
-    /// A message was refused or not understood.
+    /// Records that a message was rejected or could not be decoded.
     void receiveFailed(long from);
 
-    /// A connected peer became inactive.
+    /// Records that a connected peer became inactive.
     default void disconnected(long peer) {}
 
-    /// A probe was answered.
+    /// Records the round-trip time of probes.
     void roundTrip(long to, long nanos);
 
-    /// A database begins to be sent; [#snapshotSent] follows.
+    /// Records the start of a snapshot upload; [#snapshotSent] follows.
     default void snapshotSending(long to) {}
 
-    /// A database was sent; `arrived` says whether the other side has it.
+    /// Records the end of a snapshot upload; `arrived` is true if the peer acknowledged it.
     void snapshotSent(long to, boolean arrived, long nanos);
 
-    /// A database begins to come in; [#snapshotReceived] follows.
+    /// Records the start of a snapshot download; [#snapshotReceived] follows.
     default void snapshotReceiving(long from) {}
 
-    /// A database came in; `saved` says whether it is whole and durable.
+    /// Records the end of a snapshot download; `saved` is true if the database is complete and durable.
     void snapshotReceived(long from, boolean saved, long nanos);
 
     TransportMetrics NONE = new TransportMetrics() {

@@ -26,12 +26,12 @@ final class UrlPicker {
         return urls;
     }
 
-    /// Null when none of the member's URLs can be used.
+    /// Returns the current URL, or null if the peer has no usable URL.
     synchronized @Nullable PeerUrl pick() {
         return urls.isEmpty() ? null : urls.get(picked);
     }
 
-    /// Moves on, unless somebody else has already.
+    /// Advances to the next URL, unless another caller has already advanced past `url`.
     synchronized void unreachable(PeerUrl url) {
         if (!urls.isEmpty() && urls.get(picked).equals(url)) {
             picked = (picked + 1) % urls.size();
