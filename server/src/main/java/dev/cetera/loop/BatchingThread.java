@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 ///
 /// Thread-safe: deferred actions may run on any thread.
 public final class BatchingThread extends Thread implements BatchScope {
-    private static final long MOST_NANOS = 1_000_000;
+    private static final long MAX_DEFER_NANOS = 1_000_000;
 
     private final Consumer<BatchingThread> work;
 
@@ -18,7 +18,7 @@ public final class BatchingThread extends Thread implements BatchScope {
     private final List<Runnable> putOff = new ArrayList<>();
 
     @GuardedBy("putOff")
-    private long sinceNanos;
+    private long firstDeferredNanos;
 
     /// Creates a thread that is not yet started.
     ///
@@ -42,7 +42,7 @@ public final class BatchingThread extends Thread implements BatchScope {
     public void atItsEnd(Runnable what) {
         synchronized (putOff) {
             if (putOff.isEmpty()) {
-                sinceNanos = System.nanoTime();
+                firstDeferredNanos = System.nanoTime();
             }
             if (!putOff.contains(what)) {
                 putOff.add(what);
@@ -53,23 +53,23 @@ public final class BatchingThread extends Thread implements BatchScope {
 
     /// Ends the current batch and runs the deferred actions. Called from this thread's body.
     public void endRound() {
-        takePutOff(0).forEach(Runnable::run);
+        drainDeferred(0).forEach(Runnable::run);
     }
 
     /// Runs the deferred actions if the oldest is overdue. Other threads call this periodically, because one item
     /// can occupy this thread for seconds and must not delay the actions deferred before it.
     void endLateRound() {
-        takePutOff(MOST_NANOS).forEach(Runnable::run);
+        drainDeferred(MAX_DEFER_NANOS).forEach(Runnable::run);
     }
 
-    private List<Runnable> takePutOff(long afterNanos) {
+    private List<Runnable> drainDeferred(long minAgeNanos) {
         synchronized (putOff) {
-            if (putOff.isEmpty() || System.nanoTime() - sinceNanos < afterNanos) {
+            if (putOff.isEmpty() || System.nanoTime() - firstDeferredNanos < minAgeNanos) {
                 return List.of();
             }
-            var taken = List.copyOf(putOff);
+            var actions = List.copyOf(putOff);
             putOff.clear();
-            return taken;
+            return actions;
         }
     }
 }

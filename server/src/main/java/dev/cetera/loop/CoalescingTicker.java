@@ -7,7 +7,7 @@ package dev.cetera.loop;
 public final class CoalescingTicker implements Runnable {
     private final Runnable task;
     private final TimeSource time;
-    private final long leastNanos;
+    private final long minIntervalNanos;
     private long lastNanos;
 
     /// Wraps a periodic task.
@@ -16,14 +16,14 @@ public final class CoalescingTicker implements Runnable {
     public CoalescingTicker(Runnable task, TimeSource time, long periodMillis) {
         this.task = task;
         this.time = time;
-        this.leastNanos = periodMillis * 1_000_000 / 2;
-        this.lastNanos = time.nanos() - leastNanos;
+        this.minIntervalNanos = periodMillis * 1_000_000 / 2;
+        this.lastNanos = time.nanos() - minIntervalNanos;
     }
 
     @Override
     public void run() {
         long now = time.nanos();
-        if (now - lastNanos >= leastNanos) {
+        if (now - lastNanos >= minIntervalNanos) {
             lastNanos = now;
             task.run();
         }

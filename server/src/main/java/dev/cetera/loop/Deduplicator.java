@@ -25,14 +25,14 @@ public final class Deduplicator {
         }
     }
 
-    private final Set<String> told;
+    private final Set<String> reported;
 
     public Deduplicator(int most) {
-        told = Collections.synchronizedSet(Collections.newSetFromMap(new Bounded(most)));
+        reported = Collections.synchronizedSet(Collections.newSetFromMap(new Bounded(most)));
     }
 
     /// Records an event and returns true if it has not been reported before.
     public boolean first(String what) {
-        return told.add(what);
+        return reported.add(what);
     }
 }

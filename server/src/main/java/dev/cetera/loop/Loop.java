@@ -124,12 +124,12 @@ public final class Loop<T> {
                     parker.take(this::isIdle, Long.MAX_VALUE);
                 }
             }
-        } catch (Throwable broken) {
+        } catch (Throwable failure) {
             stopped = true;
             try {
                 worker.endRound();
             } finally {
-                fatal.accept(broken); // reported even if a deferred action throws
+                fatal.accept(failure); // reported even if a deferred action throws
             }
         }
     }

@@ -12,7 +12,7 @@ public final class Parker {
     private final Runnable end = this::end;
 
     /// The parked thread. Set before its last check for work and cleared when it is woken.
-    private volatile @Nullable Thread resting;
+    private volatile @Nullable Thread parkedThread;
 
     /// Parks until woken or until the timeout expires, and may return spuriously. The caller must check for work
     /// afterwards in every case.
@@ -20,17 +20,17 @@ public final class Parker {
     /// @param idle returns whether there is no work; called once, before parking
     /// @param nanos the timeout; the thread does not park unless it is positive
     public void take(BooleanSupplier idle, long nanos) {
-        resting = Thread.currentThread();
+        parkedThread = Thread.currentThread();
         if (idle.getAsBoolean()) {
             LockSupport.parkNanos(this, nanos);
         }
-        resting = null;
+        parkedThread = null;
     }
 
     /// Wakes the consumer, if it is parked, after work was added. In a [BatchScope] the wake-up is deferred to the
     /// end of the caller's batch, which may add more work for the same consumer.
     public void endSoon() {
-        if (resting != null) {
+        if (parkedThread != null) {
             if (Thread.currentThread() instanceof BatchScope batchScope) {
                 batchScope.atItsEnd(end);
             } else {
@@ -41,10 +41,10 @@ public final class Parker {
 
     /// Wakes the consumer immediately if it is parked.
     public void end() {
-        var thread = resting;
+        var thread = parkedThread;
         if (thread != null) {
             // Producers that see null can skip the wake-up: they added their work before the consumer resumes.
-            resting = null;
+            parkedThread = null;
             LockSupport.unpark(thread);
         }
     }

@@ -8,16 +8,16 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class RetryGuard {
     private static final long NONE = Long.MIN_VALUE;
 
-    private final AtomicLong until = new AtomicLong(NONE);
+    private final AtomicLong deadlineNanos = new AtomicLong(NONE);
 
     /// Starts an attempt. Returns false until the previous attempt has called [#end] or has timed out.
     public boolean begin(long nowNanos, long lastsNanos) {
-        long current = until.get();
+        long current = deadlineNanos.get();
         boolean free = current == NONE || nowNanos - current >= 0;
-        return free && until.compareAndSet(current, nowNanos + lastsNanos);
+        return free && deadlineNanos.compareAndSet(current, nowNanos + lastsNanos);
     }
 
     public void end() {
-        until.set(NONE);
+        deadlineNanos.set(NONE);
     }
 }

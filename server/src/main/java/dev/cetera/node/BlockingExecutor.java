@@ -46,9 +46,9 @@ public final class BlockingExecutor {
         }
         try {
             job.run();
-        } catch (IOException | RuntimeException | Error broken) {
+        } catch (IOException | RuntimeException | Error failure) {
             if (!closed) {
-                fatal.accept(broken);
+                fatal.accept(failure);
             }
             callback.refused(Refusal.STOPPED);
         }

@@ -54,36 +54,36 @@ public final class AppliedIndexWaiters {
     }
 
     public void applied(long index) {
-        List<Waiter> free = List.of();
+        List<Waiter> ready = List.of();
         synchronized (this) {
             applied = index;
             var first = waiting.peek();
             if (first != null && first.index() <= index) {
-                free = new ArrayList<>();
+                ready = new ArrayList<>();
                 for (var next = first; next != null && next.index() <= index; next = waiting.peek()) {
-                    free.add(waiting.remove());
+                    ready.add(waiting.remove());
                 }
             }
         }
-        free.forEach(one -> one.answer().done(index));
+        ready.forEach(waiter -> waiter.answer().done(index));
     }
 
     public void expire(long nowNanos) {
-        var late = new ArrayList<Waiter>();
+        var expired = new ArrayList<Waiter>();
         synchronized (this) {
-            waiting.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && late.add(one));
+            waiting.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
         }
-        late.forEach(one -> one.answer().refused(Refusal.TIMED_OUT));
+        expired.forEach(waiter -> waiter.answer().refused(Refusal.TIMED_OUT));
     }
 
     /// Fails all current and future waiters with `STOPPED`.
     public void close() {
-        List<Waiter> rest;
+        List<Waiter> remaining;
         synchronized (this) {
             stopping = true;
-            rest = List.copyOf(waiting);
+            remaining = List.copyOf(waiting);
             waiting.clear();
         }
-        rest.forEach(one -> one.answer().refused(Refusal.STOPPED));
+        remaining.forEach(waiter -> waiter.answer().refused(Refusal.STOPPED));
     }
 }

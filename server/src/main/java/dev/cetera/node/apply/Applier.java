@@ -136,10 +136,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private static final int COMMIT_AT_CHANGES = 10_000;
 
     /// The number of keys visited in one pass that frees memory. A pass takes well under a millisecond.
-    private static final int TIDY_KEYS = 1_000;
+    private static final int RELEASE_BATCH_KEYS = 1_000;
 
     /// The minimum interval between log messages about failed requests, because a client can cause any number of them.
-    private static final long REFUSALS_APART_NANOS = 1_000_000_000L;
+    private static final long REFUSAL_LOG_INTERVAL_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -182,9 +182,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private long appliedTerm;
 
     /// The latest term whose first entry has been applied.
-    private long begunTerm;
+    private long lastStartedTerm;
 
-    private long nextRefusalNanos;
+    private long nextRefusalLogNanos;
     private volatile long appliedIndex;
 
     public Applier(
@@ -220,7 +220,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.commitAtBytes = logLimits.pendingBytes() / 4;
         this.snapshotIndex = snapshot.index();
         this.appliedTerm = snapshot.term();
-        this.nextRefusalNanos = time.nanos();
+        this.nextRefusalLogNanos = time.nanos();
         this.appliedIndex = snapshot.index();
         this.conf = snapshot.conf();
         this.releases = releases;
@@ -252,7 +252,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     @Override
     public void on(List<Task> batch) throws IOException {
-        boolean tidy = false;
+        boolean releaseMemory = false;
         for (var task : batch) {
             switch (task) {
                 case Task.Committed _, Task.Install _ -> {
@@ -266,7 +266,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 }
 
                 case Task.CreateSnapshot() -> {}
-                case Task.ReleaseMemory() -> tidy = true;
+                case Task.ReleaseMemory() -> releaseMemory = true;
                 case Task.RetrySnapshot() -> {
                     if (appliedIndex >= machine.membershipIndex()) {
                         snapshot();
@@ -274,12 +274,12 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 }
             }
         }
-        makeDeparting();
+        createOutgoingSnapshot();
         var backend = machine.backend();
         if (backend.pendingChanges() >= commitAtChanges || backend.pendingBytes() >= commitAtBytes) {
             effects.commitSoon();
         }
-        if (tidy && machine.store().tidy(TIDY_KEYS)) {
+        if (releaseMemory && machine.store().tidy(RELEASE_BATCH_KEYS)) {
             effects.tidyLater();
         }
     }
@@ -312,9 +312,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
         for (var entry : entries) {
             var alarmsBefore = machine.alarms().list();
             var membersBefore = machine.members().now();
-            long began = time.nanos();
+            long startNanos = time.nanos();
             long growthsBefore = machine.growths();
-            var applied = machine.apply(entry, began, time.unixNanos(), this::releaseFor);
+            var applied = machine.apply(entry, startNanos, time.unixNanos(), this::releaseFor);
             if (applied instanceof ApplyResult.Deferred(var feature)) {
                 logDeferral(entry, feature);
                 break;
@@ -324,7 +324,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
             appliedIndex = entry.index();
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
-            long took = time.nanos() - began;
+            long took = time.nanos() - startNanos;
             var operation = machine.lastOperation();
             if (operation != null) {
                 effects.requestApplied(operation, SlowRequestLogger.outcome(applied), took);
@@ -334,9 +334,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 slowRequests.tellOfSlowApply(took, entry, applied);
             }
             var refusal = SlowRequestLogger.refusal(applied);
-            if (refusal != null && began - nextRefusalNanos >= 0) {
-                nextRefusalNanos = began + REFUSALS_APART_NANOS;
-                SlowRequestLogger.tellOfRefusedApply(took, entry, refusal);
+            if (refusal != null && startNanos - nextRefusalLogNanos >= 0) {
+                nextRefusalLogNanos = startNanos + REFUSAL_LOG_INTERVAL_NANOS;
+                SlowRequestLogger.logFailedApply(took, entry, refusal);
             }
             if (applied instanceof ApplyResult.Compacting compacting) {
                 effects.indexCompacted(compacting.physicalHalf().revision(), took);
@@ -350,7 +350,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                     || applied instanceof ApplyResult.Reconfiguration) {
                 membershipLogger.changed(membersBefore, machine.members().now());
             }
-            conclude(applied);
+            handleResult(applied);
             if (machine.growths() != growthsBefore) {
                 memoryAlarm.grew();
             }
@@ -420,7 +420,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
 
     /// Creates the next snapshot requested for a peer. Creates at most one between two batches, so that peers wait
     /// instead of this member's clients.
-    private void makeDeparting() {
+    private void createOutgoingSnapshot() {
         for (var request = pendingSnapshots.next(); request != null; request = pendingSnapshots.next()) {
             if (appliedTerm <= request.term()
                     && appliedIndex >= machine.membershipIndex()
@@ -436,14 +436,14 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    private void conclude(ApplyResult applied) {
+    private void handleResult(ApplyResult applied) {
         switch (applied) {
             case ApplyResult.Nothing(), ApplyResult.Deferred _ -> {}
             case ApplyResult.NewTerm(long term) -> {
                 // Later empty entries of a term are probes that a leader appends before it steps down.
-                boolean begins = term != begunTerm;
-                begunTerm = term;
-                if (begins && effects.leads(term)) {
+                boolean isNewTerm = term != lastStartedTerm;
+                lastStartedTerm = term;
+                if (isNewTerm && effects.leads(term)) {
                     boolean fromCheckpoints =
                             Feature.LEASE_CHECKPOINTS.in(machine.members().now().version());
                     machine.leases().promote(time.nanos(), leaseExtensionNanos, fromCheckpoints);
@@ -452,30 +452,30 @@ public final class Applier implements Loop.Work<Applier.Task> {
             }
             case ApplyResult.Request(long id, var outcome, boolean overQuota) -> {
                 if (overQuota) {
-                    effects.overQuota(() -> answer(id, outcome));
+                    effects.overQuota(() -> respond(id, outcome));
                 } else {
-                    answer(id, outcome);
+                    respond(id, outcome);
                 }
             }
             case ApplyResult.Account(long id, var outcome, var request) -> {
                 AuthLogger.applied(request, outcome);
-                answer(id, outcome);
+                respond(id, outcome);
             }
             case ApplyResult.Compacting(long id, var outcome, var physicalHalf, boolean physical) -> {
                 var waiter = physical ? proposals.hold(id) : null;
                 if (waiter != null) {
                     effects.compact(physicalHalf, () -> proposals.release(waiter, outcome));
                 } else {
-                    answer(id, outcome);
+                    respond(id, outcome);
                     effects.compact(physicalHalf, () -> {});
                 }
             }
             case ApplyResult.Revoked(long id, var outcome, long lease) -> {
-                answer(id, outcome);
+                respond(id, outcome);
                 effects.revoked(lease);
             }
             case ApplyResult.ClusterRequest(long id, var outcome) -> {
-                answer(id, outcome);
+                respond(id, outcome);
                 effects.clusterChanged();
             }
             case ApplyResult.V2Applied(long id, var outcome) -> {
@@ -496,7 +496,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
         }
     }
 
-    private void answer(long id, Outcome<? extends Message> outcome) {
+    private void respond(long id, Outcome<? extends Message> outcome) {
         var waiting = proposals.take(id);
         if (waiting != null) {
             waiting.done(outcome);

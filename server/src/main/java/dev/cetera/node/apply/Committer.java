@@ -90,19 +90,19 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private static final Log FILE_LOG = Log.of("pkg/fileutil");
 
     /// The pause after a commit that only shrinks the backend, as a multiple of that commit's duration.
-    private static final int REST = 9;
+    private static final int SHRINK_PAUSE_FACTOR = 9;
 
     /// The retry interval when the disk is full. Each attempt lays out all pending changes, which keep growing, so
     /// it must not run after every applied batch.
-    private static final long REST_WHEN_FULL_NANOS = 1_000_000_000;
+    private static final long DISK_FULL_BACKOFF_NANOS = 1_000_000_000;
 
     /// The retry interval for WAL preallocation. A failed attempt briefly consumes all remaining disk space, which
     /// can make other writes fail.
-    private static final long REST_WITHOUT_SEGMENT_NANOS = 10_000_000_000L;
+    private static final long PREALLOCATION_BACKOFF_NANOS = 10_000_000_000L;
 
     /// The interval between log messages about entries missing from the backend. The message repeats because an
     /// operator may copy the file as a backup in the meantime.
-    private static final long LACK_TOLD_APART_NANOS = 60_000_000_000L;
+    private static final long MISSING_ENTRIES_LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final Backend backend;
     private final Snapshots snapshots;
@@ -116,16 +116,16 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final Runnable continueSoon;
     private final Supplier<Version> release;
     /// The time of the last failed WAL preallocation, or 0 if the last attempt succeeded.
-    private long notPreparedAt;
+    private long preallocationFailedAt;
     /// The time at which the last commit found the disk full, or 0 if it succeeded.
     private volatile long fullAt;
     /// Like `fullAt`, but for the last compaction step. Commits and compactions back off independently, because a
     /// compaction step may fit where a commit does not, and it frees space for the commit.
     private long compactionFullAt;
     /// The time of the last log message about entries missing from the backend. Valid only while the disk is full.
-    private long lackToldAt;
+    private long missingEntriesLoggedAt;
     /// The time before which an idle member does not shrink the backend again.
-    private long restUntil;
+    private long nextShrinkNanos;
     /// The start time of the current compaction, or 0 if there is none.
     private long compactingSince;
 
@@ -160,7 +160,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
         this.effects = effects;
         this.continueSoon = continueSoon;
         this.release = release;
-        this.restUntil = time.nanos();
+        this.nextShrinkNanos = time.nanos();
     }
 
     @Override
@@ -176,7 +176,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
                         continueSoon.run();
                     }
                 }
-                case Task.Continue() -> compactPiece();
+                case Task.Continue() -> compactStep();
                 case Task.Save(var snapshot) -> save(snapshot);
                 case Task.Image(var message, var sameMembers) -> image(message, sameMembers);
                 case Task.Settled(long index, var disposition) -> received.settled(index, disposition);
@@ -195,26 +195,26 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// Commits the backend. Returns false if the disk is full or a recent attempt found it full.
     private boolean commit() throws IOException {
-        if (isResting(fullAt)) {
+        if (isBackingOff(fullAt)) {
             return false;
         }
-        long began = time.nanos();
+        long startNanos = time.nanos();
         try {
             backend.commit();
         } catch (IOException failed) {
             // The backend is unchanged. Acknowledged writes are in the WAL and are committed once disk space is
             // available. If too many accumulate, new requests are rejected.
-            waitForRoom(failed);
+            handleWriteFailure(failed);
             long now = time.nanos();
-            if (fullAt == 0 || now - lackToldAt >= LACK_TOLD_APART_NANOS) {
+            if (fullAt == 0 || now - missingEntriesLoggedAt >= MISSING_ENTRIES_LOG_INTERVAL_NANOS) {
                 tellWhatIsLacking(backend);
-                lackToldAt = now;
+                missingEntriesLoggedAt = now;
             }
             fullAt = now;
             return false;
         }
         fullAt = 0;
-        nodeMetrics.backendCommitted(time.nanos() - began);
+        nodeMetrics.backendCommitted(time.nanos() - startNanos);
         effects.committed();
         return true;
     }
@@ -231,13 +231,13 @@ public final class Committer implements Loop.Work<Committer.Task> {
         return fullAt != 0;
     }
 
-    private boolean isResting(long since) {
-        return since != 0 && time.nanos() - since < REST_WHEN_FULL_NANOS;
+    private boolean isBackingOff(long since) {
+        return since != 0 && time.nanos() - since < DISK_FULL_BACKOFF_NANOS;
     }
 
-    /// Like [#requireOnlyFull], but also logs the first of consecutive failures.
-    private void waitForRoom(IOException failed) throws IOException {
-        requireOnlyFull(failed);
+    /// Like [#rethrowUnlessDiskFull], but also logs the first of consecutive failures.
+    private void handleWriteFailure(IOException failed) throws IOException {
+        rethrowUnlessDiskFull(failed);
         if (fullAt == 0 && compactionFullAt == 0) {
             LOG.warning("failed to write " + backend.path() + " (" + failed.getMessage() + ")");
         }
@@ -246,24 +246,24 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// Shrinks an oversized backend file. Every commit does this too; an idle member does it here and uses the disk
     /// at most a tenth of the time.
     private void shrink() throws IOException {
-        long began = time.nanos();
-        if (began - restUntil < 0) {
+        long startNanos = time.nanos();
+        if (startNanos - nextShrinkNanos < 0) {
             return;
         }
         try {
             if (backend.shrink()) {
-                long took = time.nanos() - began;
+                long took = time.nanos() - startNanos;
                 nodeMetrics.backendCommitted(took);
-                restUntil = began + took + took * REST;
+                nextShrinkNanos = startNanos + took + took * SHRINK_PAUSE_FACTOR;
             }
         } catch (IOException failed) {
-            requireOnlyFull(failed);
-            restUntil = began + REST_WHEN_FULL_NANOS;
+            rethrowUnlessDiskFull(failed);
+            nextShrinkNanos = startNanos + DISK_FULL_BACKOFF_NANOS;
         }
     }
 
     /// Rethrows the failure, which is then fatal, unless the disk is full and the attempt left the backend unchanged.
-    private void requireOnlyFull(IOException failed) throws IOException {
+    private void rethrowUnlessDiskFull(IOException failed) throws IOException {
         if (!(failed instanceof DiskFullException) || !backend.isWritable()) {
             throw failed;
         }
@@ -273,39 +273,39 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// a failure there is fatal.
     private void prepareNext() {
         long now = time.nanos();
-        if (notPreparedAt != 0 && now - notPreparedAt < REST_WITHOUT_SEGMENT_NANOS) {
+        if (preallocationFailedAt != 0 && now - preallocationFailedAt < PREALLOCATION_BACKOFF_NANOS) {
             return;
         }
         try {
             wal.prepareNext();
-            notPreparedAt = 0;
+            preallocationFailedAt = 0;
         } catch (IOException failed) {
-            if (notPreparedAt == 0) {
+            if (preallocationFailedAt == 0) {
                 LOG.warning("failed to preallocate the next WAL segment (" + failed.getMessage() + ")");
             }
-            notPreparedAt = now;
+            preallocationFailedAt = now;
         }
     }
 
-    private void compactPiece() throws IOException {
+    private void compactStep() throws IOException {
         var compact = compactions.peek();
         if (compact == null) {
             return;
         }
-        if (isResting(compactionFullAt)) {
+        if (isBackingOff(compactionFullAt)) {
             continueSoon.run();
             return;
         }
         boolean more;
-        long began = time.nanos();
+        long startNanos = time.nanos();
         if (compactingSince == 0) {
-            compactingSince = began;
+            compactingSince = startNanos;
         }
         try {
             more = compact.physicalHalf().step();
-            nodeMetrics.compactionPaused(time.nanos() - began);
+            nodeMetrics.compactionPaused(time.nanos() - startNanos);
         } catch (IOException failed) {
-            waitForRoom(failed);
+            handleWriteFailure(failed);
             compactionFullAt = time.nanos();
             continueSoon.run();
             return;
@@ -340,9 +340,9 @@ public final class Committer implements Loop.Work<Committer.Task> {
         var mark = effects.counted();
         var kept = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
         try {
-            var gone = new ArrayList<>(snapshots.purge(config.maxSnapshots(), kept));
-            gone.addAll(wal.purge(config.maxWals()));
-            for (var name : gone) {
+            var purged = new ArrayList<>(snapshots.purge(config.maxSnapshots(), kept));
+            purged.addAll(wal.purge(config.maxWals()));
+            for (var name : purged) {
                 FILE_LOG.info("purged file " + name + " successfully");
             }
         } catch (IOException failed) {
@@ -374,7 +374,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             effects.notImaged(message);
             return;
         }
-        var image = new BackendSnapshotSource(file, Committer::tellOfImage, effects::unreadable);
+        var image = new BackendSnapshotSource(file, Committer::logImageSent, effects::unreadable);
         effects.imaged(new OutgoingSnapshot(
                 exact == null
                         ? message
@@ -382,13 +382,13 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 image));
     }
 
-    private static void tellOfImage(long bytes) {
+    private static void logImageSent(long bytes) {
         LOG.info("wrote database snapshot out [total bytes: " + bytes + "]");
     }
 
     /// Saves a snapshot. Commits the backend first, because it must never be behind the newest snapshot.
     private void save(Snapshot snapshot) throws IOException {
-        long began = time.nanos();
+        long startNanos = time.nanos();
         long encodingNanos;
         try {
             backend.commit();
@@ -397,14 +397,14 @@ public final class Committer implements Loop.Work<Committer.Task> {
             encodingNanos = time.nanos() - encoding;
             snapshots.save(snapshot.meta(), encoded);
         } catch (IOException failed) {
-            requireOnlyFull(failed);
+            rethrowUnlessDiskFull(failed);
             // The raft log is retained until a later snapshot succeeds.
             LOG.warning("failed to save a snapshot (" + failed.getMessage() + ")");
             effects.notSnapshotted();
             return;
         }
         received.supersede(snapshot.meta().index());
-        nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - began);
+        nodeMetrics.snapshotSaved(encodingNanos, time.nanos() - startNanos);
         var saved = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
         LOG.info(
                 "saved snapshot at index " + snapshot.meta().index(),

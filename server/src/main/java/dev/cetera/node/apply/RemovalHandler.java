@@ -20,7 +20,7 @@ public final class RemovalHandler {
     private record Applied(long nanos) {}
 
     private final Runnable removed;
-    private final AtomicBoolean told = new AtomicBoolean();
+    private final AtomicBoolean notified = new AtomicBoolean();
     private volatile @Nullable Applied applied;
 
     /// Creates a handler.
@@ -39,7 +39,7 @@ public final class RemovalHandler {
 
     /// Stops the member immediately, as when a peer reports the removal.
     public void learned() {
-        if (told.compareAndSet(false, true)) {
+        if (notified.compareAndSet(false, true)) {
             LOG.error("the member has been permanently removed from the cluster");
             LOG.info("the data-dir used by this member must be removed.");
             removed.run();

@@ -71,7 +71,7 @@ public final class SlowRequestLogger {
         return outcome(applied) instanceof Outcome.Refused<? extends Message>(var why) ? why : null;
     }
 
-    static void tellOfRefusedApply(long tookNanos, Entry entry, Refusal why) throws IOException {
+    static void logFailedApply(long tookNanos, Entry entry, Refusal why) throws IOException {
         if (EntryPayload.decode(entry.data()) instanceof EntryPayload.V3 payload) {
             LOG.warning("failed to apply request,took " + GoDuration.text(tookNanos) + ",request "
                     + RequestFormatter.cut(RequestFormatter.of(payload.request())) + ",resp ,err is " + why.text());

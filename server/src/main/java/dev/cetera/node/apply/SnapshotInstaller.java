@@ -45,16 +45,16 @@ public final class SnapshotInstaller {
         if (!disk.exists(received)) {
             throw new IOException("database snapshot file path error: snap: snapshot file doesn't exist");
         }
-        done("recovering lessor");
+        logStep("recovering lessor");
         LOG.info("restoring mvcc store...");
         Compaction unfinished;
         try (var database = Replacement.open(disk, received, machine.backend().shrinking())) {
             unfinished = machine.install(database, snapshot);
         }
         LOG.info("finished restoring mvcc store");
-        done("recovering alarms");
-        done("recovering auth store");
-        done("recovering store v2");
+        logStep("recovering alarms");
+        logStep("recovering auth store");
+        logStep("recovering store v2");
         LOG.info("recovering cluster configuration...");
         membershipLogger.loaded(machine.members().now());
         LOG.info("finished recovering cluster configuration");
@@ -62,15 +62,15 @@ public final class SnapshotInstaller {
     }
 
     /// Logs the start and end of an etcd step that has no separate counterpart here or takes no measurable time.
-    private static void done(String part) {
+    private static void logStep(String part) {
         LOG.info(part + "...");
         LOG.info("finished " + part);
     }
 
     /// Logs the end of the installation, once the transport has been updated to the new membership.
     static void finished(long index) {
-        done("removing old peers from network");
-        done("adding peers from new cluster configuration into network");
+        logStep("removing old peers from network");
+        logStep("adding peers from new cluster configuration into network");
         LOG.info("finished applying incoming snapshot at index " + index);
     }
 }

@@ -78,7 +78,7 @@ final class ApplyEffects implements Applier.Effects {
         if (status.get().leader() == 0) {
             loops.raft(applied); // wake the raft loop: it may campaign now
         } else {
-            loops.raftInPassing(applied);
+            loops.raftWithoutWakeup(applied);
         }
         reads.applied(index);
         backgroundTasks.applied(index);

@@ -83,7 +83,7 @@ public final class Engine implements RaftReceiver {
 
     /// The maximum gap between the commit index and the applied index before requests are rejected. Like etcd's
     /// 5,000, it corresponds to about a third of a second of applying, so a brief CPU shortage rejects nothing.
-    private static final long MAX_BEHIND = 50_000;
+    private static final long MAX_APPLY_GAP = 50_000;
 
     /// The largest recommended backend quota.
     private static final long RECOMMENDED_QUOTA_BYTES = 8L << 30;
@@ -106,7 +106,7 @@ public final class Engine implements RaftReceiver {
     private final PasswordHasher passwordHasher;
     private final Wal wal;
     private final RequestIdGenerator ids;
-    private final long mostPendingBytes;
+    private final long maxPendingBytes;
 
     private final InboundMessageFilter inboundFilter;
     private final LinearizableReads reads;
@@ -127,7 +127,7 @@ public final class Engine implements RaftReceiver {
     private final Loops loops;
 
     /// Whether a tick is queued for the raft loop. Queuing a second one would make raft's timers run fast.
-    private final AtomicBoolean tickWaits = new AtomicBoolean();
+    private final AtomicBoolean tickQueued = new AtomicBoolean();
 
     private final AtomicBoolean tickMissed = new AtomicBoolean();
 
@@ -162,32 +162,32 @@ public final class Engine implements RaftReceiver {
         }
     }
 
-    private Engine(MemberConfig config, Bootstrap.Result result, NodeEnvironment around) {
+    private Engine(MemberConfig config, Bootstrap.Result result, NodeEnvironment environment) {
         this.config = config;
-        this.release = around.release();
-        this.time = around.time();
-        this.transport = around.link();
-        this.nodeMetrics = around.meters();
-        this.fatal = around.fatal();
+        this.release = environment.release();
+        this.time = environment.time();
+        this.transport = environment.link();
+        this.nodeMetrics = environment.meters();
+        this.fatal = environment.fatal();
         this.memberId = result.memberId();
         this.clusterId = result.clusterId();
         this.machine = result.machine();
-        this.peerClient = around.peers();
-        this.tokenProvider = around.tokens();
-        this.passwordHasher = around.hashing();
+        this.peerClient = environment.peers();
+        this.tokenProvider = environment.tokens();
+        this.passwordHasher = environment.hashing();
         this.wal = result.wal();
         this.ids = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
         this.loops = new Loops(this::fail);
         var members = machine.members();
-        this.mostPendingBytes = around.logLimits().pendingBytes();
+        this.maxPendingBytes = environment.logLimits().pendingBytes();
         this.inboundFilter = new InboundMessageFilter(
                 memberId,
                 members::now,
-                around.sizes().arrivingBytes(),
-                around.logLimits().unwrittenBytes(),
+                environment.sizes().arrivingBytes(),
+                environment.logLimits().unwrittenBytes(),
                 MAX_UNAPPLIED_BYTES,
                 this::backendIsBehind);
-        this.reads = new LinearizableReads(around.reading(), nodeMetrics);
+        this.reads = new LinearizableReads(environment.reading(), nodeMetrics);
         this.peerReleases = new PeerReleases(
                 memberId,
                 members::now,
@@ -206,17 +206,25 @@ public final class Engine implements RaftReceiver {
                 new TimeoutClassifier(memberId, transport, members::now, this::status, config.electionNanos());
         this.transfers = new LeaderTransfers(time, config.requestTimeoutNanos());
         this.backgroundTasks = new BackgroundTasks(
-                config, memberId, clusterId, machine, this::status, proposer, this::linearize, peerReleases, around);
-        this.removalHandler = new RemovalHandler(around.removed());
+                config,
+                memberId,
+                clusterId,
+                machine,
+                this::status,
+                proposer,
+                this::linearize,
+                peerReleases,
+                environment);
+        this.removalHandler = new RemovalHandler(environment.removed());
         this.received = new ReceivedDatabases(result.disk(), result.snapshots(), this::restore, time, nodeMetrics);
         this.initialTickAdvance = new InitialTickAdvance(memberId, config, time.nanos());
-        this.raft = raft(result.recovered(), around);
-        this.applier = applier(result, around.logLimits());
+        this.raft = raft(result.recovered(), environment);
+        this.applier = applier(result, environment.logLimits());
         var snapshot = result.recovered().snapshot();
         this.walEffects = new WalEffects(loops, new Wal.SnapshotMark(snapshot.index(), snapshot.term()));
         this.walWriter = new WalWriter(
                 wal, result.snapshots(), walEffects.newestSnapshot(), walEffects, transport, time, nodeMetrics);
-        var committer = committer(result, around);
+        var committer = committer(result, environment);
         this.diskStallStepDown = new DiskStallStepDown(
                 this::status,
                 this::backendIsBehind,
@@ -239,18 +247,21 @@ public final class Engine implements RaftReceiver {
         return slowCallNanos;
     }
 
-    private RaftLoop raft(RecoveredState recovered, NodeEnvironment around) {
-        var raftConfig = RaftConfig.defaults(memberId, around.seed())
+    private RaftLoop raft(RecoveredState recovered, NodeEnvironment environment) {
+        var raftConfig = RaftConfig.defaults(memberId, environment.seed())
                 .withTicks(config.electionTicks(), 1)
                 .withPreVote(config.clustering().preVote())
-                .withLimits(around.logLimits().appendBytes(), around.sizes().inflightAppends(), MAX_UNCOMMITTED_BYTES);
+                .withLimits(
+                        environment.logLimits().appendBytes(),
+                        environment.sizes().inflightAppends(),
+                        MAX_UNCOMMITTED_BYTES);
         return new RaftLoop(
                 new Raft(raftConfig, recovered),
                 new RaftEffects(
                         loops, transport, time, proposer, timeoutClassifier, transfers, pendingSnapshots, nodeMetrics),
                 inboundFilter,
                 reads,
-                new LogRetention(around.logLimits(), pendingSnapshots, time),
+                new LogRetention(environment.logLimits(), pendingSnapshots, time),
                 ids,
                 time,
                 config,
@@ -286,14 +297,14 @@ public final class Engine implements RaftReceiver {
                 result.recovered().snapshot());
     }
 
-    private Committer committer(Bootstrap.Result result, NodeEnvironment around) {
+    private Committer committer(Bootstrap.Result result, NodeEnvironment environment) {
         return new Committer(
                 machine.backend(),
                 result.snapshots(),
                 received,
                 wal,
                 config,
-                around.sizes().compactingNanos(),
+                environment.sizes().compactingNanos(),
                 time,
                 nodeMetrics,
                 new CommitEffects(
@@ -303,7 +314,7 @@ public final class Engine implements RaftReceiver {
                         walEffects::newestSnapshot,
                         () -> readiness.snapshotFailed(time.nanos()),
                         this::fail),
-                around.continueSoon(),
+                environment.continueSoon(),
                 release);
     }
 
@@ -469,12 +480,12 @@ public final class Engine implements RaftReceiver {
     }
 
     private boolean isBehind() {
-        return backendIsBehind() || status().commit() - appliedIndex() > MAX_BEHIND;
+        return backendIsBehind() || status().commit() - appliedIndex() > MAX_APPLY_GAP;
     }
 
     /// Returns whether too many changes await a backend commit. Commits continue regardless, so the backlog drains.
     private boolean backendIsBehind() {
-        return machine.backend().pendingBytes() > mostPendingBytes;
+        return machine.backend().pendingBytes() > maxPendingBytes;
     }
 
     public NoLeaderNotifier leaderLoss() {
@@ -654,8 +665,8 @@ public final class Engine implements RaftReceiver {
     public void tick() {
         long now = time.nanos();
         loops().forEach(Loop::endLateRound);
-        if (tickWaits.compareAndSet(false, true)) {
-            loops.raft(new RaftLoop.Input.Tick(initialTickAdvance.isOpen() ? firstTicks(now) : 1, this::ticked));
+        if (tickQueued.compareAndSet(false, true)) {
+            loops.raft(new RaftLoop.Input.Tick(initialTickAdvance.isOpen() ? initialTicks(now) : 1, this::ticked));
         } else if (tickMissed.compareAndSet(false, true)) {
             RaftLogger.tickMissed();
         }
@@ -663,7 +674,7 @@ public final class Engine implements RaftReceiver {
         backgroundTasks.tick(now);
     }
 
-    private int firstTicks(long now) {
+    private int initialTicks(long now) {
         var others = membership().members().stream()
                 .filter(member -> member.id() != memberId)
                 .toList();
@@ -675,7 +686,7 @@ public final class Engine implements RaftReceiver {
 
     private void ticked() {
         tickMissed.set(false);
-        tickWaits.set(false);
+        tickQueued.set(false);
     }
 
     /// Commits pending changes to the backend. Called every 100 ms.
@@ -756,14 +767,14 @@ public final class Engine implements RaftReceiver {
         stopping = true;
         try (var _ = wal) {
             if (!failed.get()) {
-                commitAtTheEnd();
+                commitOnClose();
             }
         } finally {
             machine.backend().close();
         }
     }
 
-    private void commitAtTheEnd() throws IOException {
+    private void commitOnClose() throws IOException {
         try {
             machine.backend().commit();
         } catch (DiskFullException full) {

@@ -39,7 +39,7 @@ final class Loops {
 
     /// Enqueues an input without waking the raft loop. It is processed with the next input, at the latest the next
     /// tick.
-    void raftInPassing(RaftLoop.Input input) {
+    void raftWithoutWakeup(RaftLoop.Input input) {
         raft.mention(input);
     }
 

@@ -22,24 +22,24 @@ final class ExpiredRenewals {
     }
 
     void revoked(long lease) {
-        List<Waiter> free;
+        List<Waiter> ready;
         synchronized (this) {
-            free = byLease.remove(lease);
+            ready = byLease.remove(lease);
         }
-        if (free != null) {
-            free.forEach(one -> one.again().run());
+        if (ready != null) {
+            ready.forEach(waiter -> waiter.again().run());
         }
     }
 
     void expire(long nowNanos) {
-        var late = new ArrayList<Waiter>();
+        var expired = new ArrayList<Waiter>();
         synchronized (this) {
             for (var waiting : byLease.values()) {
-                waiting.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && late.add(one));
+                waiting.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
             }
             byLease.values().removeIf(List::isEmpty);
         }
-        late.forEach(one -> one.again().run());
+        expired.forEach(waiter -> waiter.again().run());
     }
 
     /// Releases all waiters, because this member is no longer the primary or is stopping.

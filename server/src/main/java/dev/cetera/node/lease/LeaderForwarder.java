@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// Guarded by its own lock; callbacks and peer requests run outside it.
 public final class LeaderForwarder {
     /// The maximum number of pending requests. Further ones are rejected.
-    private static final int MAX_OPEN = 65_536;
+    private static final int MAX_PENDING = 65_536;
 
     private final long memberId;
     private final BooleanSupplier answersHere;
@@ -29,7 +29,7 @@ public final class LeaderForwarder {
     private final Supplier<Membership> members;
 
     // Guarded by this
-    private final Set<PendingRequest<?>> open = new LinkedHashSet<>();
+    private final Set<PendingRequest<?>> pending = new LinkedHashSet<>();
     private boolean stopping;
 
     /// One request to forward.
@@ -42,12 +42,12 @@ public final class LeaderForwarder {
             Function<Member, CompletableFuture<T>> there, Runnable here, Callback<T> answer, long deadlineNanos) {}
 
     private static final class PendingRequest<T> {
-        final Request<T> asked;
+        final Request<T> original;
         /// The member whose response is outstanding, or 0 for none. Guarded by the lock of [LeaderForwarder].
-        long askedMember;
+        long targetMember;
 
         PendingRequest(Request<T> request) {
-            this.asked = request;
+            this.original = request;
         }
     }
 
@@ -66,67 +66,67 @@ public final class LeaderForwarder {
         var pendingRequest = new PendingRequest<>(request);
         Refusal refusal;
         synchronized (this) {
-            refusal = stopping ? Refusal.STOPPED : open.size() >= MAX_OPEN ? Refusal.TOO_MANY_REQUESTS : null;
+            refusal = stopping ? Refusal.STOPPED : pending.size() >= MAX_PENDING ? Refusal.TOO_MANY_REQUESTS : null;
             if (refusal == null) {
-                open.add(pendingRequest);
+                pending.add(pendingRequest);
             }
         }
         if (refusal != null) {
             request.answer().refused(refusal);
         } else {
-            put(pendingRequest);
+            dispatch(pendingRequest);
         }
     }
 
-    private <T> void put(PendingRequest<T> pendingRequest) {
+    private <T> void dispatch(PendingRequest<T> pendingRequest) {
         long leader = status.get().leader();
         if (leader == memberId) {
-            if (answersHere.getAsBoolean() && take(pendingRequest)) {
-                pendingRequest.asked.here().run();
+            if (answersHere.getAsBoolean() && removePending(pendingRequest)) {
+                pendingRequest.original.here().run();
             }
             return;
         }
         var member = leader == 0 ? null : members.get().member(leader);
-        if (member == null || !begin(pendingRequest, leader)) {
+        if (member == null || !markSent(pendingRequest, leader)) {
             return;
         }
-        var _ = pendingRequest.asked.there().apply(member).whenComplete((value, failure) -> {
+        var _ = pendingRequest.original.there().apply(member).whenComplete((value, failure) -> {
             if (failure != null) {
-                again(pendingRequest, leader);
-            } else if (take(pendingRequest)) {
-                pendingRequest.asked.answer().done(value);
+                scheduleRetry(pendingRequest, leader);
+            } else if (removePending(pendingRequest)) {
+                pendingRequest.original.answer().done(value);
             }
         });
     }
 
-    private synchronized boolean begin(PendingRequest<?> pendingRequest, long leader) {
-        if (pendingRequest.askedMember == leader || !open.contains(pendingRequest)) {
+    private synchronized boolean markSent(PendingRequest<?> pendingRequest, long leader) {
+        if (pendingRequest.targetMember == leader || !pending.contains(pendingRequest)) {
             return false;
         }
-        pendingRequest.askedMember = leader;
+        pendingRequest.targetMember = leader;
         return true;
     }
 
     /// Marks a failed request for a retry on the next tick. An immediate retry would spin against a failing peer.
-    private synchronized void again(PendingRequest<?> pendingRequest, long leader) {
-        if (pendingRequest.askedMember == leader) {
-            pendingRequest.askedMember = 0;
+    private synchronized void scheduleRetry(PendingRequest<?> pendingRequest, long leader) {
+        if (pendingRequest.targetMember == leader) {
+            pendingRequest.targetMember = 0;
         }
     }
 
-    private synchronized boolean take(PendingRequest<?> pendingRequest) {
-        return open.remove(pendingRequest);
+    private synchronized boolean removePending(PendingRequest<?> pendingRequest) {
+        return pending.remove(pendingRequest);
     }
 
     /// Retries the requests that found no leader, failed, or were sent to a former leader. Called on every tick.
     public void tick() {
-        waitingFor(status.get().leader()).forEach(this::put);
+        waitingFor(status.get().leader()).forEach(this::dispatch);
     }
 
     private synchronized List<PendingRequest<?>> waitingFor(long leader) {
         var waiting = new ArrayList<PendingRequest<?>>();
-        for (var pendingRequest : open) {
-            if (pendingRequest.askedMember != leader) {
+        for (var pendingRequest : pending) {
+            if (pendingRequest.targetMember != leader) {
                 waiting.add(pendingRequest);
             }
         }
@@ -135,23 +135,23 @@ public final class LeaderForwarder {
 
     /// Fails the requests whose deadline has passed.
     public void expire(long nowNanos) {
-        var late = new ArrayList<PendingRequest<?>>();
+        var expired = new ArrayList<PendingRequest<?>>();
         synchronized (this) {
-            open.removeIf(
-                    pendingRequest -> nowNanos - pendingRequest.asked.deadlineNanos() >= 0 && late.add(pendingRequest));
+            pending.removeIf(pendingRequest ->
+                    nowNanos - pendingRequest.original.deadlineNanos() >= 0 && expired.add(pendingRequest));
         }
         var why = status.get().leader() == 0 ? Refusal.NO_LEADER : Refusal.TIMED_OUT;
-        late.forEach(pendingRequest -> pendingRequest.asked.answer().refused(why));
+        expired.forEach(pendingRequest -> pendingRequest.original.answer().refused(why));
     }
 
     /// Fails all pending and future requests with `STOPPED`.
     public void close() {
-        List<PendingRequest<?>> rest;
+        List<PendingRequest<?>> remaining;
         synchronized (this) {
             stopping = true;
-            rest = List.copyOf(open);
-            open.clear();
+            remaining = List.copyOf(pending);
+            pending.clear();
         }
-        rest.forEach(pendingRequest -> pendingRequest.asked.answer().refused(Refusal.STOPPED));
+        remaining.forEach(pendingRequest -> pendingRequest.original.answer().refused(Refusal.STOPPED));
     }
 }

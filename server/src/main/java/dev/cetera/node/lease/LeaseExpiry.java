@@ -32,7 +32,7 @@ public final class LeaseExpiry {
 
     /// The minimum interval between log messages about failed revocations. While this member is behind, every
     /// revocation fails on every check.
-    private static final long FAILURES_APART_NANOS = 1_000_000_000L;
+    private static final long FAILURE_LOG_INTERVAL_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -41,7 +41,7 @@ public final class LeaseExpiry {
     private final Proposer proposer;
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
-    private final AtomicLong nextFailureNanos;
+    private final AtomicLong nextFailureLogNanos;
 
     /// Expired leases whose revocation is in flight.
     private final Set<Long> revoking = ConcurrentHashMap.newKeySet();
@@ -55,7 +55,7 @@ public final class LeaseExpiry {
         this.proposer = proposer;
         this.time = time;
         this.nodeMetrics = nodeMetrics;
-        this.nextFailureNanos = new AtomicLong(time.nanos());
+        this.nextFailureLogNanos = new AtomicLong(time.nanos());
     }
 
     /// Records that this member has become the lease primary in a new term.
@@ -75,8 +75,8 @@ public final class LeaseExpiry {
             return;
         }
         // Leases whose revocation is in flight are returned again, and come first except for leases that were held.
-        int most = Math.min(Lessor.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
-        for (long lease : lessor.endAt(nowNanos, most)) {
+        int limit = Math.min(Lessor.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
+        for (long lease : lessor.endAt(nowNanos, limit)) {
             if (revoking.size() < MAX_REVOKING && revoking.add(lease)) {
                 revoke(lease, current);
             }
@@ -101,15 +101,15 @@ public final class LeaseExpiry {
             @Override
             public void refused(Refusal why) {
                 revoking.remove(lease);
-                tellOfFailure(lease, why);
+                logFailure(lease, why);
             }
         });
     }
 
-    private void tellOfFailure(long lease, Refusal why) {
+    private void logFailure(long lease, Refusal why) {
         long now = time.nanos();
-        long next = nextFailureNanos.get();
-        if (now - next >= 0 && nextFailureNanos.compareAndSet(next, now + FAILURES_APART_NANOS)) {
+        long next = nextFailureLogNanos.get();
+        if (now - next >= 0 && nextFailureLogNanos.compareAndSet(next, now + FAILURE_LOG_INTERVAL_NANOS)) {
             LOG.warning("failed to revoke " + HexFormat.of().toHexDigits(lease) + " (\"" + why.text() + "\")");
         }
     }

@@ -23,9 +23,9 @@ public final class LeaseRenewer {
     private final NodeMetrics nodeMetrics;
     private final long timeoutNanos;
     private final Consumer<Callback<Long>> linearize;
-    private final Set<LeadershipCheck> proofs = ConcurrentHashMap.newKeySet();
-    private final AtomicLong asked = new AtomicLong();
-    private final ExpiredRenewals waiting = new ExpiredRenewals();
+    private final Set<LeadershipCheck> leadershipChecks = ConcurrentHashMap.newKeySet();
+    private final AtomicLong nextCheckNumber = new AtomicLong();
+    private final ExpiredRenewals expiredRenewals = new ExpiredRenewals();
     private volatile boolean stopping;
 
     /// Creates a renewer.
@@ -67,7 +67,7 @@ public final class LeaseRenewer {
         // A deposed leader could renew a lease that its successor has revoked. A leader that is behind on applying may
         // not have the lease yet, and its client would abandon a lease reported as not found.
         var leadershipCheck = new LeadershipCheck(lease, callback, deadlineNanos);
-        proofs.add(leadershipCheck);
+        leadershipChecks.add(leadershipCheck);
         linearize.accept(leadershipCheck);
         // This member may have been demoted before the check was registered.
         if (!lessor.isPrimary()) {
@@ -78,7 +78,7 @@ public final class LeaseRenewer {
     /// A renewal that waits for confirmation that this member was the leader. If the member must step down in the
     /// meantime, for example because its disk is stalled, the confirmation may never come.
     private final class LeadershipCheck implements Callback<Long> {
-        private final long number = asked.getAndIncrement();
+        private final long number = nextCheckNumber.getAndIncrement();
         private final long lease;
         private final Callback<Long> callback;
         private final long deadlineNanos;
@@ -91,14 +91,14 @@ public final class LeaseRenewer {
 
         @Override
         public void done(Long index) {
-            if (proofs.remove(this)) {
+            if (leadershipChecks.remove(this)) {
                 renewNow(lease, callback, deadlineNanos);
             }
         }
 
         @Override
         public void refused(Refusal why) {
-            if (proofs.remove(this)) {
+            if (leadershipChecks.remove(this)) {
                 callback.refused(why);
             }
         }
@@ -120,10 +120,10 @@ public final class LeaseRenewer {
                 } else if (now - deadlineNanos >= 0) {
                     callback.refused(Refusal.TIMED_OUT);
                 } else {
-                    waiting.await(lease, () -> renew(lease, callback, deadlineNanos), deadlineNanos);
+                    expiredRenewals.await(lease, () -> renew(lease, callback, deadlineNanos), deadlineNanos);
                     // The revocation, demotion or shutdown may have happened before the waiter was registered.
                     if (stopping || !lessor.isPrimary() || !lessor.exists(lease)) {
-                        waiting.revoked(lease);
+                        expiredRenewals.revoked(lease);
                     }
                 }
             }
@@ -131,25 +131,25 @@ public final class LeaseRenewer {
     }
 
     public void revoked(long lease) {
-        waiting.revoked(lease);
+        expiredRenewals.revoked(lease);
     }
 
     /// Fails or retries the pending renewals, because this member is no longer the primary.
     public void demoted() {
         // Fail them in arrival order, independent of the set's iteration order.
-        proofs.stream()
+        leadershipChecks.stream()
                 .sorted(Comparator.comparingLong(leadershipCheck -> leadershipCheck.number))
                 .toList()
                 .forEach(leadershipCheck -> leadershipCheck.refused(Refusal.NOT_LEADER));
-        waiting.releaseAll();
+        expiredRenewals.releaseAll();
     }
 
     public void expire(long nowNanos) {
-        waiting.expire(nowNanos);
+        expiredRenewals.expire(nowNanos);
     }
 
     public void close() {
         stopping = true;
-        waiting.releaseAll();
+        expiredRenewals.releaseAll();
     }
 }

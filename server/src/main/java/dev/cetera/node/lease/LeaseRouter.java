@@ -45,12 +45,12 @@ public final class LeaseRouter {
     }
 
     private void renew(long lease, Callback<Long> callback, long deadlineNanos) {
-        var asked = new LeaderForwarder.Request<>(
+        var forwardRequest = new LeaderForwarder.Request<>(
                 leader -> peerClient.renew(leader, lease),
                 () -> renew(lease, callback, deadlineNanos),
                 callback,
                 deadlineNanos);
-        var counted = new Callback<Long>() {
+        var localResult = new Callback<Long>() {
             @Override
             public void done(Long ttlSeconds) {
                 callback.done(ttlSeconds);
@@ -59,13 +59,13 @@ public final class LeaseRouter {
             @Override
             public void refused(Refusal why) {
                 if (why == Refusal.NOT_LEADER) {
-                    questions.ask(asked);
+                    questions.ask(forwardRequest);
                 } else {
                     callback.refused(why);
                 }
             }
         };
-        here.renew(lease, counted, deadlineNanos);
+        here.renew(lease, localResult, deadlineNanos);
     }
 
     /// Reports a lease's remaining TTL by the leader's clock.

@@ -18,7 +18,7 @@ public record Capabilities(@Nullable Version version) {
     /// Returns why a request must not be proposed, or null if it is allowed.
     @Nullable
     Refusal refuses(InternalRaftRequest.Builder request) {
-        if (request.hasTxn() && !Feature.NESTED_TXN.in(version) && isBeyond32(request.getTxn())) {
+        if (request.hasTxn() && !Feature.NESTED_TXN.in(version) && usesFeaturesAfter32(request.getTxn())) {
             return Refusal.TXN_NEEDS_NEWER_CLUSTER;
         }
         if (request.hasAlarm() && !Feature.CORRUPT_ALARM.in(version) && raisesCorrupt(request.getAlarm())) {
@@ -36,7 +36,7 @@ public record Capabilities(@Nullable Version version) {
     }
 
     /// Returns whether a transaction uses features that etcd 3.2 members would misinterpret.
-    private static boolean isBeyond32(TxnRequest txn) {
+    private static boolean usesFeaturesAfter32(TxnRequest txn) {
         for (var compare : txn.getCompareList()) {
             if (!compare.getRangeEnd().isEmpty() || compare.getTarget() == Compare.CompareTarget.LEASE) {
                 return true;

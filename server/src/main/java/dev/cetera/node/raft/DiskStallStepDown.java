@@ -13,14 +13,14 @@ import java.util.function.Supplier;
 ///
 /// Confined to the thread that runs the periodic sweep.
 public final class DiskStallStepDown {
-    private static final long PATIENCE_WHEN_FULL_NANOS = 2_000_000_000L;
+    private static final long DISK_FULL_TIMEOUT_NANOS = 2_000_000_000L;
 
     /// The stall timeout when the disk is not full. Long enough for a slow commit to finish.
-    private static final long PATIENCE_NANOS = 60_000_000_000L;
+    private static final long STALL_TIMEOUT_NANOS = 60_000_000_000L;
 
     /// The interval between step-down attempts. Peers briefly count as inactive at the end of each election
     /// timeout, so with a whole multiple of that timeout every attempt could hit that moment.
-    private static final long APART_NANOS = 2_500_000_000L;
+    private static final long RETRY_INTERVAL_NANOS = 2_500_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -31,16 +31,16 @@ public final class DiskStallStepDown {
     private final Runnable stepAside;
 
     /// The backend's committed index at the last check.
-    private long reached;
+    private long lastCommittedIndex;
 
     /// The last time at which the backend made progress or was not behind.
-    private long sinceNanos;
+    private long lastProgressNanos;
 
     /// The time of the last step-down attempt.
-    private long triedNanos;
+    private long lastAttemptNanos;
 
     /// Whether the current stall has been logged.
-    private boolean told;
+    private boolean logged;
 
     /// Creates the check.
     ///
@@ -60,25 +60,25 @@ public final class DiskStallStepDown {
         this.isFull = isFull;
         this.committedIndex = committedIndex;
         this.stepAside = stepAside;
-        this.sinceNanos = nowNanos;
-        this.triedNanos = nowNanos;
+        this.lastProgressNanos = nowNanos;
+        this.lastAttemptNanos = nowNanos;
     }
 
     public void check(long nowNanos) {
         long index = committedIndex.getAsLong();
-        if (!isBehind.getAsBoolean() || index != reached) {
-            reached = index;
-            sinceNanos = nowNanos;
-            told = false;
+        if (!isBehind.getAsBoolean() || index != lastCommittedIndex) {
+            lastCommittedIndex = index;
+            lastProgressNanos = nowNanos;
+            logged = false;
             return;
         }
         boolean full = isFull.getAsBoolean();
-        boolean due = nowNanos - sinceNanos >= (full ? PATIENCE_WHEN_FULL_NANOS : PATIENCE_NANOS)
-                && nowNanos - triedNanos >= APART_NANOS;
+        boolean due = nowNanos - lastProgressNanos >= (full ? DISK_FULL_TIMEOUT_NANOS : STALL_TIMEOUT_NANOS)
+                && nowNanos - lastAttemptNanos >= RETRY_INTERVAL_NANOS;
         if (due && status.get().role() == Role.LEADER) {
-            triedNanos = nowNanos;
-            if (!told) {
-                told = true;
+            lastAttemptNanos = nowNanos;
+            if (!logged) {
+                logged = true;
                 LOG.warning((full ? "no disk space for the backend file" : "writes to the backend file are stalled")
                         + "; transferring leadership as soon as there is a quorum without this member");
             }

@@ -30,7 +30,7 @@ public final class InboundMessageFilter {
 
     /// The number of rejection reasons remembered, so that each is logged once. Bounded because a reason contains a
     /// member ID from the message, which can be arbitrary.
-    private static final int MAX_TOLD = 128;
+    private static final int MAX_LOGGED_REASONS = 128;
 
     private static final Log LOG = Log.of("rafthttp");
 
@@ -52,7 +52,7 @@ public final class InboundMessageFilter {
     private final AtomicLong unapplied = new AtomicLong();
 
     private final AtomicLong refused = new AtomicLong();
-    private final Deduplicator told = new Deduplicator(MAX_TOLD);
+    private final Deduplicator loggedReasons = new Deduplicator(MAX_LOGGED_REASONS);
 
     /// Creates a filter.
     ///
@@ -78,34 +78,34 @@ public final class InboundMessageFilter {
 
     /// Returns true if the message may be passed to the raft loop, which must [#release] it after processing it.
     public boolean admit(Message message) {
-        var complaint = complaint(message);
-        if (complaint != null) {
-            refused(complaint, complaint);
+        var rejectionReason = rejectionReason(message);
+        if (rejectionReason != null) {
+            refused(rejectionReason, rejectionReason);
             return false;
         }
-        boolean brings =
+        boolean hasEntries =
                 message instanceof Message.Append append && !append.entries().isEmpty();
-        if (brings && unwritten.get() > mostUnwritten) {
+        if (hasEntries && unwritten.get() > mostUnwritten) {
             return false;
         }
-        if (brings && unapplied.get() > mostUnapplied && !beginsTerm(message)) {
+        if (hasEntries && unapplied.get() > mostUnapplied && !beginsTerm(message)) {
             return false;
         }
-        boolean proposes = message instanceof Message.Propose;
-        if ((brings || proposes) && !beginsTerm(message) && backendIsBehind.getAsBoolean()) {
+        boolean isProposal = message instanceof Message.Propose;
+        if ((hasEntries || isProposal) && !beginsTerm(message) && backendIsBehind.getAsBoolean()) {
             return false;
         }
         var count = counter(message);
-        int most = proposes ? MAX_PROPOSALS : MAX_OTHERS;
+        int maxCount = isProposal ? MAX_PROPOSALS : MAX_OTHERS;
         var bytes = byteCounter(message);
         // Proposals have a separate limit: a leader resends dropped messages, but a dropped proposal is never retried.
-        long mostBytes = proposes ? NodeLimits.MAX_INBOUND_BYTES : mostOtherBytes;
+        long maxBytes = isProposal ? NodeLimits.MAX_INBOUND_BYTES : mostOtherBytes;
         long size = bytes(message);
-        if (count.incrementAndGet() > most) {
+        if (count.incrementAndGet() > maxCount) {
             count.decrementAndGet();
             return false;
         }
-        if (bytes.addAndGet(size) > mostBytes && bytes.get() != size) {
+        if (bytes.addAndGet(size) > maxBytes && bytes.get() != size) {
             bytes.addAndGet(-size);
             count.decrementAndGet();
             return false;
@@ -148,10 +148,10 @@ public final class InboundMessageFilter {
     /// Counts an invalid message and logs the first of each kind.
     ///
     /// @param kind the deduplication key
-    void refused(String kind, String complaint) {
+    void refused(String kind, String rejectionReason) {
         refused.incrementAndGet();
-        if (told.first(kind)) {
-            LOG.warning(complaint);
+        if (loggedReasons.first(kind)) {
+            LOG.warning(rejectionReason);
         }
     }
 
@@ -179,7 +179,7 @@ public final class InboundMessageFilter {
         return unapplied.get();
     }
 
-    private @Nullable String complaint(Message message) {
+    private @Nullable String rejectionReason(Message message) {
         if (message.from() == memberId && !message.isPassedOn()) {
             return "ignored a message from member " + MemberId.text(message.from()) + ", which is this member's own ID";
         }

@@ -12,27 +12,27 @@ import dev.cetera.node.spi.MemberConfig;
 /// Confined to the ticking thread.
 public final class InitialTickAdvance {
     /// How long after startup ticks may be adjusted while waiting for peers to connect.
-    private static final long LOOK_NANOS = 5_000_000_000L;
+    private static final long PEER_WAIT_NANOS = 5_000_000_000L;
 
     /// Ticks are fast-forwarded only with more connected peers than this; only then does silence imply that there
     /// is no leader.
-    private static final int OTHERS = 1;
+    private static final int PEER_THRESHOLD = 1;
 
     private static final Log LOG = Log.of("etcdserver");
 
     private final long memberId;
     private final int electionTicks;
-    private final boolean skips;
-    private final long untilNanos;
-    private boolean found;
+    private final boolean fastForward;
+    private final long deadlineNanos;
+    private boolean peerSeen;
     private boolean done;
 
     public InitialTickAdvance(long memberId, MemberConfig config, long nowNanos) {
         this.memberId = memberId;
         this.electionTicks = config.electionTicks();
-        this.skips = config.fastForwardElection();
-        this.untilNanos = nowNanos + LOOK_NANOS;
-        if (!skips) {
+        this.fastForward = config.fastForwardElection();
+        this.deadlineNanos = nowNanos + PEER_WAIT_NANOS;
+        if (!fastForward) {
             LOG.info("skipping initial election tick advance (election tick " + electionTicks + ")");
         }
     }
@@ -42,15 +42,15 @@ public final class InitialTickAdvance {
     /// @param others the number of other known members
     /// @param activePeers the number of those whose heartbeats can reach this member
     public int ticks(long nowNanos, long others, long activePeers) {
-        done = done || nowNanos - untilNanos >= 0;
-        found = found || activePeers > 0;
+        done = done || nowNanos - deadlineNanos >= 0;
+        peerSeen = peerSeen || activePeers > 0;
         if (done) {
             return 1;
         }
-        if (!found && others > 0) {
+        if (!peerSeen && others > 0) {
             return 0;
         }
-        if (!skips || activePeers <= OTHERS) {
+        if (!fastForward || activePeers <= PEER_THRESHOLD) {
             return 1;
         }
         done = true;
@@ -66,7 +66,7 @@ public final class InitialTickAdvance {
     }
 
     /// Logs that a single-member cluster skips the election timeout.
-    static void tellAlone(long memberId, int electionTicks) {
+    static void logSingleNode(long memberId, int electionTicks) {
         LOG.info(MemberId.text(memberId) + " as single-node; fast-forwarding " + (electionTicks - 1)
                 + " ticks (election ticks " + electionTicks + ")");
     }

@@ -47,7 +47,7 @@ public final class LeaderTransfers {
 
     /// Completes the transfers whose target is now the leader.
     public void changed(Status now) {
-        for (var done : take(one -> one.target == now.leader())) {
+        for (var done : removeMatching(waiter -> waiter.target == now.leader())) {
             long took = time.nanos() - done.startedNanos;
             LOG.info(
                     MemberId.text(done.from) + " finished leadership transfer from " + MemberId.text(done.from)
@@ -63,8 +63,8 @@ public final class LeaderTransfers {
     }
 
     public void expire(long nowNanos) {
-        for (var late : take(one -> nowNanos - one.deadlineNanos >= 0)) {
-            late.answer.refused(Refusal.TIMED_OUT_TRANSFER);
+        for (var expired : removeMatching(waiter -> nowNanos - waiter.deadlineNanos >= 0)) {
+            expired.answer.refused(Refusal.TIMED_OUT_TRANSFER);
         }
     }
 
@@ -72,12 +72,12 @@ public final class LeaderTransfers {
         synchronized (this) {
             closed = true;
         }
-        take(_ -> true).forEach(one -> one.answer.refused(Refusal.STOPPED));
+        removeMatching(_ -> true).forEach(waiter -> waiter.answer.refused(Refusal.STOPPED));
     }
 
-    private synchronized List<Waiter> take(Predicate<Waiter> which) {
-        var taken = waiting.stream().filter(which).toList();
-        waiting = new ArrayList<>(waiting.stream().filter(which.negate()).toList());
-        return taken;
+    private synchronized List<Waiter> removeMatching(Predicate<Waiter> predicate) {
+        var removed = waiting.stream().filter(predicate).toList();
+        waiting = new ArrayList<>(waiting.stream().filter(predicate.negate()).toList());
+        return removed;
     }
 }

@@ -33,7 +33,7 @@ public final class LinearizableReads {
     static final int MAX_ROUNDS = 8;
 
     /// The retry interval of a ReadIndex request, which can be lost with a message or in a leader change.
-    static final long ASK_AGAIN_NANOS = 500_000_000;
+    static final long RETRY_NANOS = 500_000_000;
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -42,7 +42,7 @@ public final class LinearizableReads {
     private static final class Round {
         final List<Waiter> readers;
         final List<Long> ids = new ArrayList<>();
-        long askedNanos;
+        long requestedNanos;
 
         Round(List<Waiter> readers) {
             this.readers = readers;
@@ -56,7 +56,7 @@ public final class LinearizableReads {
     private List<Waiter> arrived = new ArrayList<>();
 
     /// The rounds in flight, in the order of their first request.
-    private final ArrayDeque<Round> asked = new ArrayDeque<>();
+    private final ArrayDeque<Round> inFlight = new ArrayDeque<>();
 
     private final Map<Long, Round> byId = new HashMap<>();
     private final PriorityQueue<Confirmed> confirmed = new PriorityQueue<>(Comparator.comparingLong(Confirmed::index));
@@ -93,15 +93,15 @@ public final class LinearizableReads {
     /// @param ids generates request IDs
     /// @param ask sends a ReadIndex request to raft
     synchronized void ask(long nowNanos, LongSupplier ids, LongConsumer ask) {
-        for (var round : asked) {
-            if (nowNanos - round.askedNanos >= ASK_AGAIN_NANOS) {
+        for (var round : inFlight) {
+            if (nowNanos - round.requestedNanos >= RETRY_NANOS) {
                 ask(round, nowNanos, ids, ask);
             }
         }
-        if (!arrived.isEmpty() && asked.size() < MAX_ROUNDS) {
+        if (!arrived.isEmpty() && inFlight.size() < MAX_ROUNDS) {
             var round = new Round(arrived);
             arrived = new ArrayList<>();
-            asked.add(round);
+            inFlight.add(round);
             ask(round, nowNanos, ids, ask);
         }
     }
@@ -109,7 +109,7 @@ public final class LinearizableReads {
     private void ask(Round round, long nowNanos, LongSupplier ids, LongConsumer ask) {
         long id = ids.getAsLong();
         round.ids.add(id);
-        round.askedNanos = nowNanos;
+        round.requestedNanos = nowNanos;
         byId.put(id, round);
         ask.accept(id);
     }
@@ -117,21 +117,21 @@ public final class LinearizableReads {
     /// Makes all rounds in flight due for a retry after a leader change. A late response from the old leader is
     /// still valid, because a quorum confirmed its leadership after the request.
     synchronized void newLeader() {
-        if (!asked.isEmpty()) {
+        if (!inFlight.isEmpty()) {
             nodeMetrics.readIndexFailed();
         }
-        asked.forEach(round -> round.askedNanos -= ASK_AGAIN_NANOS);
+        inFlight.forEach(round -> round.requestedNanos -= RETRY_NANOS);
     }
 
-    private void forget(Round round) {
-        asked.remove(round);
+    private void removeRound(Round round) {
+        inFlight.remove(round);
         round.ids.forEach(byId::remove);
     }
 
     /// Handles a ReadIndex response. The reads of that round and all earlier rounds may proceed once `index` is
     /// applied.
     void confirm(long requestId, long index) {
-        List<Confirmed> free;
+        List<Confirmed> ready;
         synchronized (this) {
             var round = byId.get(requestId);
             if (round == null) {
@@ -140,56 +140,56 @@ public final class LinearizableReads {
             var readers = new ArrayList<Waiter>();
             Round each;
             do {
-                each = asked.getFirst();
+                each = inFlight.getFirst();
                 readers.addAll(each.readers);
-                forget(each);
+                removeRound(each);
             } while (each != round);
             confirmed.add(new Confirmed(index, readers));
-            free = takeApplied();
+            ready = pollApplied();
         }
-        free.forEach(this::answer);
+        ready.forEach(this::answer);
     }
 
     /// Completes the reads whose index is applied.
     public void applied(long index) {
-        List<Confirmed> free;
+        List<Confirmed> ready;
         synchronized (this) {
             applied = index;
-            free = takeApplied();
+            ready = pollApplied();
         }
-        free.forEach(this::answer);
+        ready.forEach(this::answer);
     }
 
-    private List<Confirmed> takeApplied() {
+    private List<Confirmed> pollApplied() {
         if (confirmed.isEmpty() || confirmed.element().index() > applied) {
             return List.of();
         }
-        var free = new ArrayList<Confirmed>();
+        var ready = new ArrayList<Confirmed>();
         while (!confirmed.isEmpty() && confirmed.element().index() <= applied) {
-            free.add(confirmed.remove());
+            ready.add(confirmed.remove());
         }
-        return free;
+        return ready;
     }
 
     private void answer(Confirmed round) {
         try {
             reading.execute(() -> {
-                leave(round);
-                round.readers().forEach(one -> one.answer().done(round.index()));
+                releaseCapacity(round);
+                round.readers().forEach(waiter -> waiter.answer().done(round.index()));
             });
         } catch (RejectedExecutionException _) {
-            leave(round);
+            releaseCapacity(round);
             refuse(round.readers(), Refusal.STOPPED);
         }
     }
 
     /// Removes a round's reads from the count. They count until now, because the queue of `reading` is unbounded.
-    private synchronized void leave(Confirmed round) {
+    private synchronized void releaseCapacity(Confirmed round) {
         count -= round.readers().size();
     }
 
     private static void refuse(List<Waiter> readers, Refusal why) {
-        readers.forEach(one -> one.answer().refused(why));
+        readers.forEach(waiter -> waiter.answer().refused(why));
     }
 
     /// Returns the number of pending reads.
@@ -199,30 +199,30 @@ public final class LinearizableReads {
 
     /// Fails the reads whose deadline has passed.
     public void expire(long nowNanos) {
-        var late = new ArrayList<Waiter>();
-        boolean unanswered;
+        var expired = new ArrayList<Waiter>();
+        boolean readIndexTimedOut;
         synchronized (this) {
-            for (var round : List.copyOf(asked)) {
-                takeLate(round.readers, nowNanos, late);
+            for (var round : List.copyOf(inFlight)) {
+                removeExpired(round.readers, nowNanos, expired);
                 if (round.readers.isEmpty()) {
-                    forget(round);
+                    removeRound(round);
                 }
             }
-            unanswered = !late.isEmpty();
-            takeLate(arrived, nowNanos, late);
-            confirmed.forEach(round -> takeLate(round.readers(), nowNanos, late));
+            readIndexTimedOut = !expired.isEmpty();
+            removeExpired(arrived, nowNanos, expired);
+            confirmed.forEach(round -> removeExpired(round.readers(), nowNanos, expired));
             confirmed.removeIf(round -> round.readers().isEmpty());
-            count -= late.size();
+            count -= expired.size();
         }
-        if (unanswered) {
+        if (readIndexTimedOut) {
             nodeMetrics.readIndexSlow();
             LOG.warning("timed out waiting for read index response (local node might have slow network)");
         }
-        refuse(late, Refusal.TIMED_OUT);
+        refuse(expired, Refusal.TIMED_OUT);
     }
 
-    private static void takeLate(List<Waiter> from, long nowNanos, List<Waiter> into) {
-        from.removeIf(one -> nowNanos - one.deadlineNanos() >= 0 && into.add(one));
+    private static void removeExpired(List<Waiter> from, long nowNanos, List<Waiter> into) {
+        from.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && into.add(waiter));
     }
 
     /// Fails all pending and future reads with `STOPPED`.
@@ -232,8 +232,8 @@ public final class LinearizableReads {
             closed = true;
             all.addAll(arrived);
             arrived.clear();
-            asked.forEach(round -> all.addAll(round.readers));
-            asked.clear();
+            inFlight.forEach(round -> all.addAll(round.readers));
+            inFlight.clear();
             byId.clear();
             confirmed.forEach(round -> all.addAll(round.readers()));
             confirmed.clear();

@@ -15,21 +15,21 @@ import java.util.function.Supplier;
 public final class NoLeaderNotifier {
     /// The number of election timeouts to wait, as in etcd. Reconnecting costs clients more than waiting out a
     /// short election.
-    private static final int PATIENCE = 3;
+    private static final int ELECTION_TIMEOUTS = 3;
 
     private final Supplier<Status> status;
-    private final long patienceNanos;
+    private final long timeoutNanos;
 
     @GuardedBy("this")
     private final Set<Runnable> waiting = new LinkedHashSet<>();
 
     /// The last time at which a leader was known.
-    private long ledNanos;
+    private long leaderSeenNanos;
 
     public NoLeaderNotifier(MemberConfig config, Supplier<Status> status, long nowNanos) {
         this.status = status;
-        this.patienceNanos = PATIENCE * config.electionNanos();
-        this.ledNanos = nowNanos;
+        this.timeoutNanos = ELECTION_TIMEOUTS * config.electionNanos();
+        this.leaderSeenNanos = nowNanos;
     }
 
     public synchronized void await(Runnable then) {
@@ -47,13 +47,13 @@ public final class NoLeaderNotifier {
 
     public void tick(long nowNanos) {
         if (status.get().leader() != 0) {
-            ledNanos = nowNanos;
-        } else if (nowNanos - ledNanos >= patienceNanos) {
-            takeAll().forEach(Runnable::run);
+            leaderSeenNanos = nowNanos;
+        } else if (nowNanos - leaderSeenNanos >= timeoutNanos) {
+            drainListeners().forEach(Runnable::run);
         }
     }
 
-    private synchronized List<Runnable> takeAll() {
+    private synchronized List<Runnable> drainListeners() {
         var all = List.copyOf(waiting);
         waiting.clear();
         return all;

@@ -49,7 +49,7 @@ public final class PendingProposals<T> {
         count.incrementAndGet();
         long all = bytes.addAndGet(one.bytes());
         if (count.get() > MAX_WAITING || (all > MAX_WAITING_BYTES && all > one.bytes())) {
-            forget(one);
+            releaseCapacity(one);
             return Refusal.TOO_MANY_REQUESTS;
         }
         waiting.put(id, one);
@@ -65,7 +65,7 @@ public final class PendingProposals<T> {
         return bytes.get();
     }
 
-    private void forget(Waiter<T> one) {
+    private void releaseCapacity(Waiter<T> one) {
         count.decrementAndGet();
         bytes.addAndGet(-one.bytes());
     }
@@ -77,7 +77,7 @@ public final class PendingProposals<T> {
         if (found == null) {
             return null;
         }
-        forget(found);
+        releaseCapacity(found);
         return found.answer();
     }
 
@@ -105,14 +105,14 @@ public final class PendingProposals<T> {
     /// Completes a held waiter.
     public void release(Waiter<T> one, T outcome) {
         if (held.remove(one)) {
-            forget(one);
+            releaseCapacity(one);
             one.answer().done(outcome);
         }
     }
 
     private void refuseHeld(Waiter<T> one) {
         if (held.remove(one)) {
-            forget(one);
+            releaseCapacity(one);
             one.answer().refused(Refusal.STOPPED);
         }
     }

@@ -114,9 +114,9 @@ public final class Proposer {
             AuthInfo authInfo,
             long inTerm,
             Callback<Outcome<? extends Message>> callback) {
-        var incapable = new Capabilities(usableVersion.get()).refuses(request);
-        if (incapable != null) {
-            callback.refused(incapable);
+        var unsupported = new Capabilities(usableVersion.get()).refuses(request);
+        if (unsupported != null) {
+            callback.refused(unsupported);
             return;
         }
         long id = ids.next();
@@ -168,7 +168,7 @@ public final class Proposer {
     }
 
     private <T> void submit(PendingProposals<T> pending, long id, byte[] data, long inTerm, Callback<T> callback) {
-        var waiter = waiting(callback, data.length);
+        var waiter = newWaiter(callback, data.length);
         var refusal = pending.register(id, waiter);
         if (refusal != null) {
             callback.refused(refusal);
@@ -177,7 +177,7 @@ public final class Proposer {
         raft.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
     }
 
-    private <T> PendingProposals.Waiter<T> waiting(Callback<T> callback, int bytes) {
+    private <T> PendingProposals.Waiter<T> newWaiter(Callback<T> callback, int bytes) {
         long now = time.nanos();
         return new PendingProposals.Waiter<>(callback, bytes, now, now + config.requestTimeoutNanos());
     }
@@ -234,7 +234,7 @@ public final class Proposer {
             Callback<ConfChangeResult> callback) {
         long id = ids.next();
         var proposed = change.apply(id);
-        var waiter = waiting(callback, proposed.context().length);
+        var waiter = newWaiter(callback, proposed.context().length);
         var refusal = changes.register(id, waiter);
         if (refusal != null) {
             callback.refused(refusal);
@@ -255,9 +255,9 @@ public final class Proposer {
     /// @param why returns the error for a request, given its start time
     /// @param failed called for each request but, as in etcd's metric, not for membership changes
     public void expire(long nowNanos, LongFunction<Refusal> why, Runnable failed) {
-        LongFunction<Refusal> counted = began -> {
+        LongFunction<Refusal> counted = startNanos -> {
             failed.run();
-            return why.apply(began);
+            return why.apply(startNanos);
         };
         requests.expire(nowNanos, counted);
         v2Requests.expire(nowNanos, counted);

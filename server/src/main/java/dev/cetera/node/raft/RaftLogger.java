@@ -13,7 +13,7 @@ public final class RaftLogger {
 
     private RaftLogger() {}
 
-    static void begins(Status now, RecoveredState recovered, long lastTerm) {
+    static void initialState(Status now, RecoveredState recovered, long lastTerm) {
         var peers = recovered.snapshot().conf().voters();
         LOG.info(MemberId.text(now.id()) + " became follower at term " + now.term());
         LOG.info("newRaft " + MemberId.text(now.id()) + " [peers: ["
@@ -22,12 +22,12 @@ public final class RaftLogger {
                 + ", lastterm: " + lastTerm + "]");
     }
 
-    static void campaigns(Status now) {
+    static void startingElection(Status now) {
         LOG.info(MemberId.text(now.id()) + " is starting a new election at term " + now.term());
     }
 
     /// Logs a MsgTimeoutNow, with which the leader transfers leadership to this member.
-    static void urged(Status now, long from) {
+    static void receivedTimeoutNow(Status now, long from) {
         LOG.info(MemberId.text(now.id()) + " [term " + now.term() + "] received MsgTimeoutNow from "
                 + MemberId.text(from) + " and starts an election to get leadership.");
     }

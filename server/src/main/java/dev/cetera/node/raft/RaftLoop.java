@@ -131,12 +131,12 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// Whether a sole voter campaigns without waiting for the election timeout.
     private final boolean fastForward;
 
-    private boolean toldAlone;
+    private boolean loggedSingleNode;
     private final int electionTicks;
     private final long requestNanos;
     private final LostProposalDetector lostProposals = new LostProposalDetector();
     private final LostLogDetector lostLog = new LostLogDetector();
-    private final HeartbeatMonitor pace;
+    private final HeartbeatMonitor heartbeatMonitor;
     private final SoleVoterCommit soleVoterCommit;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
@@ -154,7 +154,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     /// The commit index when this leader became the only member; former members may have applied and acknowledged
     /// entries up to it. `Long.MAX_VALUE` while this member is not such a leader.
-    private long aloneFrom = Long.MAX_VALUE;
+    private long soleMemberCommitIndex = Long.MAX_VALUE;
 
     public RaftLoop(
             Raft raft,
@@ -176,7 +176,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.fastForward = config.fastForwardElection();
         this.electionTicks = config.electionTicks();
         this.requestNanos = config.requestTimeoutNanos();
-        this.pace = new HeartbeatMonitor(config.tickMillis(), nodeMetrics);
+        this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), nodeMetrics);
         this.status = raft.status();
         this.confState = raft.confState();
         this.soleVoterCommit = new SoleVoterCommit(status.lastIndex());
@@ -185,7 +185,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// Logs raft's initial state with etcd's messages.
     public void describe(RecoveredState recovered) {
         var now = raft.status();
-        RaftLogger.begins(now, recovered, raft.termAt(now.lastIndex()));
+        RaftLogger.initialState(now, recovered, raft.termAt(now.lastIndex()));
     }
 
     /// Returns raft's status as of the end of the last batch.
@@ -222,22 +222,22 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
         lostLog.check(raft);
         retention.trim(raft);
-        if (fastForward && aloneWithoutLeader(raft.status())) {
-            if (!toldAlone) {
-                toldAlone = true;
-                InitialTickAdvance.tellAlone(raft.status().id(), electionTicks);
+        if (fastForward && isSoleVoterWithoutLeader(raft.status())) {
+            if (!loggedSingleNode) {
+                loggedSingleNode = true;
+                InitialTickAdvance.logSingleNode(raft.status().id(), electionTicks);
             }
-            RaftLogger.campaigns(raft.status());
+            RaftLogger.startingElection(raft.status());
             raft.campaign();
         }
         publish();
-        passOnPostponed();
-        askForReads();
+        submitDeferred();
+        requestReadIndexes();
         while (raft.hasReady()) {
-            carryOut(raft.ready());
+            handleReady(raft.ready());
             publish();
-            passOnPostponed();
-            askForReads();
+            submitDeferred();
+            requestReadIndexes();
         }
     }
 
@@ -295,9 +295,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void restore(Message.InstallSnapshot message) {
         long index = message.snapshot().meta().index();
-        boolean news = raft.status().commit() < index;
-        take(message);
-        boolean taken = news && raft.firstIndex() == index + 1;
+        boolean aheadOfCommit = raft.status().commit() < index;
+        stepMessage(message);
+        boolean taken = aheadOfCommit && raft.firstIndex() == index + 1;
         effects.settled(index, taken ? ReceivedDatabases.Disposition.TAKEN : ReceivedDatabases.Disposition.IGNORED);
     }
 
@@ -305,18 +305,18 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (received.message() instanceof Message.Propose) {
             propose(received, time.nanos() + requestNanos);
         } else {
-            take(received);
+            stepMessage(received);
         }
     }
 
-    private void take(Input.Received received) {
+    private void stepMessage(Input.Received received) {
         release(received);
-        take(received.message());
+        stepMessage(received.message());
     }
 
-    private void take(Message message) {
-        if (message instanceof Message.TimeoutNow urge && urge.term() == status.term()) {
-            RaftLogger.urged(raft.status(), urge.from());
+    private void stepMessage(Message message) {
+        if (message instanceof Message.TimeoutNow timeoutNow && timeoutNow.term() == status.term()) {
+            RaftLogger.receivedTimeoutNow(raft.status(), timeoutNow.from());
         }
         var stepError = raft.step(message);
         lostLog.stepped(message, stepError);
@@ -329,47 +329,47 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     /// Submits or defers a proposal. To preserve order, it is deferred whenever earlier proposals are.
     private void propose(Input proposal, long deadlineNanos) {
-        passOnPostponed();
+        submitDeferred();
         if (deferredProposals.isEmpty() && raft.takesProposals()) {
-            pass(proposal);
+            submit(proposal);
         } else {
             deferredProposals.add(proposal, deadlineNanos);
         }
     }
 
-    private void passOnPostponed() {
+    private void submitDeferred() {
         if (!deferredProposals.isEmpty()) {
-            deferredProposals.passOn(time.nanos(), raft::takesProposals, this::pass);
+            deferredProposals.passOn(time.nanos(), raft::takesProposals, this::submit);
         }
     }
 
-    private void pass(Input proposal) {
+    private void submit(Input proposal) {
         switch (proposal) {
             case Input.Propose(long id, byte[] data, long inTerm, long _) -> {
                 var now = raft.status();
                 if (inTerm != 0 && (now.role() != Role.LEADER || now.term() != inTerm)) {
                     effects.refused(id, Refusal.NOT_LEADER);
                 } else {
-                    conclude(id, raft.propose(data));
+                    reportResult(id, raft.propose(data));
                 }
             }
             case Input.ProposeConfChange(var change, long _) ->
-                conclude(change.id(), raft.proposeConfChange(change, RaftCodec.encode(change)));
+                reportResult(change.id(), raft.proposeConfChange(change, RaftCodec.encode(change)));
             case Input.ProposePromotion(var change, long deadlineNanos) -> {
                 if (raft.status().role() != Role.LEADER) {
                     effects.declined(change.id(), Refusal.NOT_LEADER);
                 } else if (!raft.isCaughtUp(change.nodeId())) {
                     effects.declined(change.id(), Refusal.LEARNER_NOT_READY);
                 } else {
-                    pass(new Input.ProposeConfChange(change, deadlineNanos));
+                    submit(new Input.ProposeConfChange(change, deadlineNanos));
                 }
             }
-            case Input.Received received -> take(received);
+            case Input.Received received -> stepMessage(received);
             default -> throw new IllegalStateException("no proposal: " + proposal);
         }
     }
 
-    private void conclude(long id, ProposalResult result) {
+    private void reportResult(long id, ProposalResult result) {
         if (result instanceof ProposalResult.Refused(var reason)) {
             effects.refused(
                     id,
@@ -390,20 +390,20 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     // Reads
 
-    private void askForReads() {
+    private void requestReadIndexes() {
         reads.ask(time.nanos(), ids::next, raft::readIndex);
     }
 
     // Ready handling
 
-    private void carryOut(Ready ready) {
+    private void handleReady(Ready ready) {
         send(ready.send());
         var write = ready.write();
         if (write != null) {
             writes.add(write);
             inboundFilter.writing(write.entries());
             var now = raft.status();
-            effects.write(soleVoterCommit.adjust(write, now, now.role() == Role.LEADER && alone()));
+            effects.write(soleVoterCommit.adjust(write, now, now.role() == Role.LEADER && isSoleVoter()));
         }
         if (!ready.apply().isEmpty()) {
             unapplied.add(ready.apply());
@@ -419,7 +419,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (messages.isEmpty()) {
             return;
         }
-        pace.sent(messages, time.nanos());
+        heartbeatMonitor.sent(messages, time.nanos());
         var plain = messages;
         if (messages.stream().anyMatch(Message.InstallSnapshot.class::isInstance)) {
             plain = new ArrayList<>();
@@ -436,14 +436,14 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
     }
 
-    private boolean alone() {
+    private boolean isSoleVoter() {
         var conf = raft.confState();
         return conf.votersOutgoing().isEmpty()
                 && conf.voters().equals(List.of(raft.status().id()));
     }
 
-    private boolean aloneWithoutLeader(Status now) {
-        return waitsForLeader(now) && now.applied() == now.commit() && alone();
+    private boolean isSoleVoterWithoutLeader(Status now) {
+        return waitsForLeader(now) && now.applied() == now.commit() && isSoleVoter();
     }
 
     private static boolean waitsForLeader(Status now) {
@@ -454,11 +454,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         var before = status;
         var now = raft.status();
         // Learners count as members here, because they also respond to clients.
-        boolean only = now.role() == Role.LEADER
-                && alone()
+        boolean soleMember = now.role() == Role.LEADER
+                && isSoleVoter()
                 && raft.confState().learners().isEmpty();
-        aloneFrom = only ? Math.min(aloneFrom, now.commit()) : Long.MAX_VALUE;
-        leadsAlone = now.applied() >= aloneFrom && raft.termAt(now.applied()) == now.term();
+        soleMemberCommitIndex = soleMember ? Math.min(soleMemberCommitIndex, now.commit()) : Long.MAX_VALUE;
+        leadsAlone = now.applied() >= soleMemberCommitIndex && raft.termAt(now.applied()) == now.term();
         confState = raft.confState();
         firstIndex = raft.firstIndex();
         uncommittedBytes = raft.uncommittedBytes();
@@ -466,11 +466,11 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (now.role() == before.role() && now.term() == before.term() && now.leader() == before.leader()) {
             return;
         }
-        if (now.role() == Role.LEADER && alone()) {
+        if (now.role() == Role.LEADER && isSoleVoter()) {
             RaftLogger.votedForItself(now);
         }
         RaftLogger.changed(before, now);
-        pace.reset();
+        heartbeatMonitor.reset();
         if (now.leader() != before.leader() && now.leader() != 0) {
             reads.newLeader();
         }

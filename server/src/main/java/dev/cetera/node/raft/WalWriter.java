@@ -116,18 +116,18 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                     // A newer snapshot may have arrived from the leader in the meantime.
                     if (mark.index() > newestMark) {
                         wal.saveSnapshot(mark, meta.conf());
-                        count(mark);
+                        recordSnapshot(mark);
                     }
                 }
             }
         }
         if (sync) {
-            long began = time.nanos();
+            long startNanos = time.nanos();
             wal.flush();
-            nodeMetrics.walWritten(time.nanos() - began);
+            nodeMetrics.walWritten(time.nanos() - startNanos);
             wal.sync();
             buffered = false;
-            long took = time.nanos() - began;
+            long took = time.nanos() - startNanos;
             nodeMetrics.walSynced(took);
             if (took > SLOW_NANOS) {
                 LOG.warning("sync duration of " + GoDuration.text(took) + ", expected less than "
@@ -149,11 +149,11 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         var mark = new Wal.SnapshotMark(meta.index(), meta.term());
         snapshots.save(snapshot);
         wal.goOnFrom(mark, meta.conf(), new HardState(state.term(), state.vote(), meta.index()));
-        count(mark);
+        recordSnapshot(mark);
         effects.received(snapshot);
     }
 
-    private void count(Wal.SnapshotMark mark) throws IOException {
+    private void recordSnapshot(Wal.SnapshotMark mark) throws IOException {
         newestMark = mark.index();
         effects.counted(mark);
         wal.release(mark.index());

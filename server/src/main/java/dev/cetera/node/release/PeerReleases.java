@@ -158,7 +158,7 @@ public final class PeerReleases implements ReleaseSource {
         }
         var now = members.get();
         var sources = new ArrayList<>(now.members());
-        if (!isInformed(now)) {
+        if (!hasEnoughReports(now)) {
             // The membership at an old entry may consist of members that have left.
             var remotes = transport.knownRemotes();
             if (!remotes.stream().map(remote -> query(remote, REMOTE)).toList().stream()
@@ -170,7 +170,7 @@ public final class PeerReleases implements ReleaseSource {
                 return null;
             }
         }
-        if (reports(sources).anyMatch(report -> hasLeft(report, now.version()))) {
+        if (reports(sources).anyMatch(report -> clusterVersionChanged(report, now.version()))) {
             return fallback;
         }
         var proposers =
@@ -184,7 +184,7 @@ public final class PeerReleases implements ReleaseSource {
                 .orElse(fallback);
     }
 
-    private boolean isInformed(Membership now) {
+    private boolean hasEnoughReports(Membership now) {
         var voters = now.confState().voters();
         long known = voters.stream()
                 .filter(id -> id == memberId || responses.containsKey(id))
@@ -196,7 +196,7 @@ public final class PeerReleases implements ReleaseSource {
     }
 
     /// Returns whether the cluster version has changed since the entry. If so, the current releases do not apply to it.
-    private static boolean hasLeft(PeerClient.Versions report, @Nullable Version atEntry) {
+    private static boolean clusterVersionChanged(PeerClient.Versions report, @Nullable Version atEntry) {
         var reported = Version.parse(report.cluster());
         return VersionPolicy.isDecided(atEntry)
                 && VersionPolicy.isDecided(reported)

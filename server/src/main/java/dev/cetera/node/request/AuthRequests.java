@@ -47,7 +47,7 @@ final class AuthRequests {
     private final Engine engine;
     private final RaftRequests requests;
     private final BlockingExecutor work;
-    private final PeerVersions others;
+    private final PeerVersions peerVersions;
 
     /// Creates the handler.
     ///
@@ -56,7 +56,7 @@ final class AuthRequests {
         this.engine = engine;
         this.requests = requests;
         this.work = work;
-        this.others = new PeerVersions(engine);
+        this.peerVersions = new PeerVersions(engine);
     }
 
     /// Proposes a user or role request if the caller is authorized.
@@ -136,13 +136,15 @@ final class AuthRequests {
                 callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
                 return;
             }
-            var _ = others.all(PeerClient.Versions::takesPermissionsWithoutKeys).thenAccept(all -> {
-                if (all) {
-                    requests.propose(authorizer, request, type, callback);
-                } else {
-                    callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
-                }
-            });
+            var _ = peerVersions
+                    .all(PeerClient.Versions::takesPermissionsWithoutKeys)
+                    .thenAccept(all -> {
+                        if (all) {
+                            requests.propose(authorizer, request, type, callback);
+                        } else {
+                            callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
+                        }
+                    });
         } else {
             requests.propose(authorizer, request, type, callback);
         }
@@ -200,10 +202,10 @@ final class AuthRequests {
             callback.refused(Refusal.PASSWORD_TOO_LONG);
             return;
         }
-        var takeHashes = has(Feature.HASHED_PASSWORDS)
+        var allAcceptHashes = has(Feature.HASHED_PASSWORDS)
                 ? CompletableFuture.completedFuture(true)
-                : others.all(PeerClient.Versions::takesHashes);
-        var _ = takeHashes.thenAccept(all -> {
+                : peerVersions.all(PeerClient.Versions::takesHashes);
+        var _ = allAcceptHashes.thenAccept(all -> {
             if (!all) {
                 var part = hashedPart(password);
                 if (part.isValidUtf8()) {

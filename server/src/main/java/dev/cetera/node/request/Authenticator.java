@@ -29,17 +29,17 @@ import java.util.function.Supplier;
 final class Authenticator {
     /// The maximum number of password checks for one request. The check is repeated if the auth revision changes in
     /// the meantime; at a rate of change that exhausts this limit, clients are locked out anyway.
-    private static final int MOST_TRIES = 10;
+    private static final int MAX_ATTEMPTS = 10;
 
     /// A hash that matches no password. It is checked for unknown users, so that the response takes equally long.
-    private static final ByteString NOBODYS_HASH =
+    private static final ByteString DUMMY_HASH =
             ByteString.copyFromUtf8("$2a$10$7EqJtq98hPqEX7fNZaFWoOhi5DUyLbVnwzAEhDV2MjmJIg5pKVY1y");
 
     private static final Log LOG = Log.of("auth");
     private static final Log SERVER_LOG = Log.of("etcdserver");
 
     private final Engine engine;
-    private final Supplier<AuthSnapshot> rights;
+    private final Supplier<AuthSnapshot> authState;
     private final TokenProvider tokenProvider;
     private final PasswordHasher passwordHasher;
     private final BlockingExecutor work;
@@ -49,7 +49,7 @@ final class Authenticator {
     /// @param work the executor that checks passwords
     Authenticator(Engine engine, BlockingExecutor work) {
         this.engine = engine;
-        this.rights = engine.machine().accounts()::now;
+        this.authState = engine.machine().accounts()::now;
         this.tokenProvider = engine.tokens();
         this.passwordHasher = engine.hashing();
         this.work = work;
@@ -105,7 +105,7 @@ final class Authenticator {
 
     /// Clients keep sending their tokens after authentication has been disabled, which invalidates them.
     private void handleInvalidToken(Callback<Caller> callback) {
-        if (!rights.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(engine.release())) {
+        if (!authState.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(engine.release())) {
             callback.done(new Caller.Anonymous());
         } else {
             callback.refused(Refusal.INVALID_TOKEN);
@@ -119,30 +119,30 @@ final class Authenticator {
     }
 
     private void attempt(AuthenticateRequest request, int tries, Callback<AuthenticateResponse> callback) {
-        var under = rights.get();
-        if (!under.enabled()) {
+        var authSnapshot = authState.get();
+        if (!authSnapshot.enabled()) {
             callback.refused(Refusal.AUTH_NOT_ENABLED);
             return;
         }
-        if (under.hasNoPassword(request.getName())) {
+        if (authSnapshot.hasNoPassword(request.getName())) {
             callback.refused(
                     Feature.USER_OPTIONS.in(engine.usableVersion()) ? Refusal.NO_PASSWORD_USER : Refusal.AUTH_FAILED);
             return;
         }
         work.later(callback, () -> {
-            var hash = under.passwordHash(request.getName());
-            boolean fits = passwordHasher.matches(hash == null ? NOBODYS_HASH : hash, request.getPassword());
-            if (hash == null || !fits) {
+            var hash = authSnapshot.passwordHash(request.getName());
+            boolean passwordMatches = passwordHasher.matches(hash == null ? DUMMY_HASH : hash, request.getPassword());
+            if (hash == null || !passwordMatches) {
                 var name = Log.shown(request.getName());
                 LOG.notice("authentication failed, invalid password for user " + name);
                 SERVER_LOG.error("invalid authentication request to user " + name + " was issued");
                 callback.refused(Refusal.AUTH_FAILED);
             } else {
-                var newToken = tokenProvider.issue(request.getName(), under.revision());
+                var newToken = tokenProvider.issue(request.getName(), authSnapshot.revision());
                 if (newToken == null) {
                     callback.refused(tokenProvider.refusal());
                 } else {
-                    propose(request, under, newToken, tries, callback);
+                    propose(request, authSnapshot, newToken, tries, callback);
                 }
             }
         });
@@ -150,7 +150,7 @@ final class Authenticator {
 
     private void propose(
             AuthenticateRequest request,
-            AuthSnapshot under,
+            AuthSnapshot authSnapshot,
             TokenProvider.NewToken newToken,
             int tries,
             Callback<AuthenticateResponse> callback) {
@@ -165,9 +165,9 @@ final class Authenticator {
                             switch (outcome) {
                                 case Outcome.Done<? extends Message>(var response) -> {
                                     var token = newToken.signed().isEmpty()
-                                            ? inPeersForm(((AuthenticateResponse) response).getToken())
+                                            ? toPeerFormat(((AuthenticateResponse) response).getToken())
                                             : newToken.signed();
-                                    give(request, under, token, tries, callback);
+                                    respond(request, authSnapshot, token, tries, callback);
                                 }
                                 case Outcome.Refused<? extends Message>(var why) -> callback.refused(why);
                             }
@@ -175,7 +175,7 @@ final class Authenticator {
     }
 
     /// Adapts a simple token to the etcd peers, because each etcd release accepts only its own format.
-    private String inPeersForm(String token) {
+    private String toPeerFormat(String token) {
         return !token.isEmpty() && engine.peerReleases().anyEtcdHas(Feature.TOKEN_NAMES_PREVIOUS_INDEX)
                 ? SimpleTokenProvider.withIndexOffset(token, -1)
                 : token;
@@ -183,15 +183,15 @@ final class Authenticator {
 
     /// Returns the token to the client, unless the auth revision changed before its entry was applied. The password
     /// may have changed then, so it is checked again.
-    private void give(
+    private void respond(
             AuthenticateRequest request,
-            AuthSnapshot under,
+            AuthSnapshot authSnapshot,
             String token,
             int tries,
             Callback<AuthenticateResponse> callback) {
-        if (rights.get().revision() == under.revision()) {
+        if (authState.get().revision() == authSnapshot.revision()) {
             callback.done(AuthenticateResponse.newBuilder().setToken(token).build());
-        } else if (tries < MOST_TRIES) {
+        } else if (tries < MAX_ATTEMPTS) {
             LOG.info("revision when password checked is obsolete, retrying");
             attempt(request, tries + 1, callback);
         } else {

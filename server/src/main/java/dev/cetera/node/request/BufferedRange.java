@@ -13,7 +13,7 @@ final class BufferedRange implements StreamedRange {
     private final long bytes;
 
     @GuardedBy("this")
-    private List<KeyValue> left;
+    private List<KeyValue> remaining;
 
     @GuardedBy("this")
     private final ResponseMemoryBudget.Reservation reservation;
@@ -24,7 +24,7 @@ final class BufferedRange implements StreamedRange {
     BufferedRange(List<KeyValue> kvs, ResponseMemoryBudget.Reservation reservation) {
         this.number = kvs.size();
         this.bytes = kvs.stream().mapToLong(KeyValue::listedBytes).sum();
-        this.left = kvs;
+        this.remaining = kvs;
         this.reservation = reservation;
     }
 
@@ -40,30 +40,30 @@ final class BufferedRange implements StreamedRange {
 
     @Override
     public void next(long most, Callback<List<KeyValue>> callback) {
-        callback.done(take(most));
+        callback.done(nextChunk(most));
     }
 
     @Override
     public void all(Callback<List<KeyValue>> callback) {
-        callback.done(take(Long.MAX_VALUE));
+        callback.done(nextChunk(Long.MAX_VALUE));
     }
 
-    private synchronized List<KeyValue> take(long most) {
+    private synchronized List<KeyValue> nextChunk(long most) {
         int end = 0;
-        for (long taken = 0; taken < most && end < left.size(); end++) {
-            taken += left.get(end).listedBytes();
+        for (long taken = 0; taken < most && end < remaining.size(); end++) {
+            taken += remaining.get(end).listedBytes();
         }
-        var piece = left.subList(0, end);
-        left = left.subList(end, left.size());
-        if (left.isEmpty()) {
+        var chunk = remaining.subList(0, end);
+        remaining = remaining.subList(end, remaining.size());
+        if (remaining.isEmpty()) {
             close();
         }
-        return piece;
+        return chunk;
     }
 
     @Override
     public synchronized void close() {
-        left = List.of();
+        remaining = List.of();
         reservation.close();
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 /// @param beganNanos the start time, by the same time source
 record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) implements StreamedRange {
     /// The base time allowed for any range, regardless of its size.
-    private static final long PATIENCE_NANOS = 600_000_000_000L;
+    private static final long BASE_TIMEOUT_NANOS = 600_000_000_000L;
 
     /// The additional time allowed per byte, which corresponds to 250 KB per second.
     private static final long NANOS_PER_BYTE = 4_000;
@@ -29,7 +29,7 @@ record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) imple
 
     @Override
     public void next(long bytes, Callback<List<KeyValue>> callback) {
-        if (time.nanos() - beganNanos > PATIENCE_NANOS + bytes() * NANOS_PER_BYTE) {
+        if (time.nanos() - beganNanos > BASE_TIMEOUT_NANOS + bytes() * NANOS_PER_BYTE) {
             close();
         }
         list.next(bytes, callback);

@@ -29,7 +29,7 @@ final class DowngradeRequests {
     }
 
     void downgrade(Authorizer authorizer, DowngradeRequest request, Callback<DowngradeResponse> callback) {
-        requests.enterUpToDate(authorizer, Authorization::root, callback, _ -> {
+        requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
             switch (request.getAction()) {
                 case VALIDATE, ENABLE -> enable(request, engine.membership(), callback);
                 case CANCEL -> cancel(engine.membership(), callback);

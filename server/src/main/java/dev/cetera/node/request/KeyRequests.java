@@ -36,14 +36,14 @@ final class KeyRequests {
     /// Ranges of more keys than this are read on a worker. The calling thread may be an event loop that also
     /// carries heartbeats, and a value can be megabytes. The handoff costs about as much as reading this many small
     /// keys.
-    private static final long LIST_IN_PLACE_KEYS = 16;
+    private static final long MAX_INLINE_KEYS = 16;
 
     /// The approximate heap that a deleted key uses until watchers have its event and the backend has committed it.
     private static final long DELETED_KEY_BYTES = 450;
 
     /// The maximum number of keys that one request may delete: what fits in a quarter of the heap. The rest is left
     /// for everything else, including the next delete.
-    private static final long MOST_DELETED = Runtime.getRuntime().maxMemory() / 4 / DELETED_KEY_BYTES;
+    private static final long MAX_DELETED_KEYS = Runtime.getRuntime().maxMemory() / 4 / DELETED_KEY_BYTES;
 
     /// A delete smaller than this fraction of the limit does not count toward the total of concurrent deletes.
     private static final long SMALL_DELETE_DIVISOR = 4096;
@@ -55,9 +55,9 @@ final class KeyRequests {
     private final TimeSource time;
     private final NodeMetrics nodeMetrics;
     private final SlowRequestLogger slowRequests;
-    private final long mostDeleted;
+    private final long maxDeletedKeys;
 
-    /// The number of keys in large deletes that are proposed but not yet applied. Stays within `mostDeleted`.
+    /// The number of keys in large deletes that are proposed but not yet applied. Stays within `maxDeletedKeys`.
     private final AtomicLong deleting = new AtomicLong();
 
     /// Creates a handler whose delete limit is derived from the heap size.
@@ -68,12 +68,12 @@ final class KeyRequests {
             TimeSource time,
             NodeMetrics nodeMetrics,
             SlowRequestLogger slowRequests) {
-        this(machine, requests, work, time, nodeMetrics, slowRequests, MOST_DELETED);
+        this(machine, requests, work, time, nodeMetrics, slowRequests, MAX_DELETED_KEYS);
     }
 
     /// Creates a handler with an explicit delete limit.
     ///
-    /// @param mostDeleted the maximum number of keys that one request may delete
+    /// @param maxDeletedKeys the maximum number of keys that one request may delete
     KeyRequests(
             StateMachine machine,
             RaftRequests requests,
@@ -81,7 +81,7 @@ final class KeyRequests {
             TimeSource time,
             NodeMetrics nodeMetrics,
             SlowRequestLogger slowRequests,
-            long mostDeleted) {
+            long maxDeletedKeys) {
         this.machine = machine;
         this.store = machine.store();
         this.requests = requests;
@@ -89,18 +89,18 @@ final class KeyRequests {
         this.time = time;
         this.nodeMetrics = nodeMetrics;
         this.slowRequests = slowRequests;
-        this.mostDeleted = mostDeleted;
+        this.maxDeletedKeys = maxDeletedKeys;
     }
 
     void range(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
-        long began = time.nanos();
-        var told = new Callback<RawRangeResponse>() {
+        long startNanos = time.nanos();
+        var instrumented = new Callback<RawRangeResponse>() {
             @Override
             public void done(RawRangeResponse found) {
-                nodeMetrics.requestCompleted("Range", true, time.nanos() - began);
+                nodeMetrics.requestCompleted("Range", true, time.nanos() - startNanos);
                 callback.done(found);
                 nodeMetrics.ranged();
-                long slow = slowNanos(began);
+                long slow = slowNanos(startNanos);
                 if (slow > 0) {
                     slowRequests.tellOfSlowRange(slow, request, found);
                 }
@@ -108,24 +108,24 @@ final class KeyRequests {
 
             @Override
             public void refused(Refusal why) {
-                nodeMetrics.requestCompleted("Range", false, time.nanos() - began);
+                nodeMetrics.requestCompleted("Range", false, time.nanos() - startNanos);
                 callback.refused(why);
-                long slow = slowNanos(began);
+                long slow = slowNanos(startNanos);
                 if (slow > 0) {
                     slowRequests.tellOfSlowRange(slow, request, why);
                 }
             }
         };
         if (request.getSerializable()) {
-            read(authorizer, request, told);
+            read(authorizer, request, instrumented);
         } else {
-            requests.afterLinearization(told, () -> read(authorizer, request, told));
+            requests.afterLinearization(instrumented, () -> read(authorizer, request, instrumented));
         }
     }
 
     /// Returns the duration of a read if it is slow enough to be logged, and 0 otherwise.
-    private long slowNanos(long began) {
-        long took = time.nanos() - began;
+    private long slowNanos(long startNanos) {
+        long took = time.nanos() - startNanos;
         if (!slowRequests.isSlow(took)) {
             return 0;
         }
@@ -138,7 +138,7 @@ final class KeyRequests {
         var refusal = authorizer.refuses(authSnapshot, needs -> needs.range(request));
         if (refusal != null) {
             callback.refused(refusal);
-        } else if (mayBeBig(request)) {
+        } else if (mayBeLarge(request)) {
             work.later(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         } else {
             work.now(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
@@ -149,15 +149,15 @@ final class KeyRequests {
         return new TimedCallback<>(callback, time, nodeMetrics::rangeRead);
     }
 
-    private static boolean mayBeBig(RangeRequest request) {
+    private static boolean mayBeLarge(RangeRequest request) {
         if (request.getRangeEnd().isEmpty()) {
             return false;
         }
         if (request.getRevision() > 0) {
             return true; // counting the keys at a past revision requires a scan of the whole range
         }
-        long most = RangeExecutor.mostRead(request);
-        return !request.getCountOnly() && (most == 0 || most > LIST_IN_PLACE_KEYS);
+        long maxKeys = RangeExecutor.mostRead(request);
+        return !request.getCountOnly() && (maxKeys == 0 || maxKeys > MAX_INLINE_KEYS);
     }
 
     private static boolean isList(RangeRequest request) {
@@ -183,7 +183,10 @@ final class KeyRequests {
                 var list = new RawRangeResponse(
                         found.revision(), held == null ? found.kvs() : List.of(), held, found.more(), found.count());
                 authorizer.leave(
-                        under, needs -> needs.range(request), held == null ? callback : orClosed(callback, held), list);
+                        under,
+                        needs -> needs.range(request),
+                        held == null ? callback : closingOnFailure(callback, held),
+                        list);
             }
             case Outcome.Refused<RangeExecutor.Ranged>(var why) -> {
                 reservation.close();
@@ -203,7 +206,10 @@ final class KeyRequests {
                 var list = new RawRangeResponse(
                         found.revision(), whole == null ? List.of() : whole, rest, found.more(), found.count());
                 authorizer.leave(
-                        under, needs -> needs.range(request), rest == null ? callback : orClosed(callback, rest), list);
+                        under,
+                        needs -> needs.range(request),
+                        rest == null ? callback : closingOnFailure(callback, rest),
+                        list);
             }
             case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
         }
@@ -213,7 +219,8 @@ final class KeyRequests {
         return new DeadlineRange(list, time, time.nanos());
     }
 
-    private static Callback<RawRangeResponse> orClosed(Callback<RawRangeResponse> callback, StreamedRange rest) {
+    private static Callback<RawRangeResponse> closingOnFailure(
+            Callback<RawRangeResponse> callback, StreamedRange rest) {
         return new Callback<>() {
             @Override
             public void done(RawRangeResponse value) {
@@ -234,7 +241,7 @@ final class KeyRequests {
     }
 
     void txn(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
-        if (!readsOnly(request)) {
+        if (!isReadOnly(request)) {
             change(authorizer, request, callback);
             return;
         }
@@ -316,11 +323,11 @@ final class KeyRequests {
             long deleted,
             Class<T> type,
             Callback<T> callback) {
-        if (deleted <= mostDeleted / SMALL_DELETE_DIVISOR) {
+        if (deleted <= maxDeletedKeys / SMALL_DELETE_DIVISOR) {
             requests.propose(authorizer, request, type, callback);
-        } else if (deleted <= mostDeleted) {
+        } else if (deleted <= maxDeletedKeys) {
             var releasing = Callback.after(() -> deleting.addAndGet(-deleted), callback);
-            if (deleting.addAndGet(deleted) <= mostDeleted) {
+            if (deleting.addAndGet(deleted) <= maxDeletedKeys) {
                 requests.propose(authorizer, request, type, releasing);
             } else {
                 releasing.refused(Refusal.TOO_MANY_REQUESTS);
@@ -361,7 +368,7 @@ final class KeyRequests {
     static TxnRequest spelledOut(TxnRequest request) {
         TxnRequest.Builder whole = null;
         for (int i = 0; i < request.getCompareCount(); i++) {
-            if (!isSpelledOut(request.getCompare(i))) {
+            if (!hasTargetValue(request.getCompare(i))) {
                 whole = whole == null ? request.toBuilder() : whole;
                 var compare = whole.getCompareBuilder(i);
                 switch (compare.getTarget()) {
@@ -377,7 +384,7 @@ final class KeyRequests {
         return whole == null ? request : whole.build();
     }
 
-    private static boolean isSpelledOut(Compare compare) {
+    private static boolean hasTargetValue(Compare compare) {
         return switch (compare.getTarget()) {
             case VERSION -> compare.hasVersion();
             case CREATE -> compare.hasCreateRevision();
@@ -388,7 +395,7 @@ final class KeyRequests {
         };
     }
 
-    private static boolean readsOnly(TxnRequest request) {
+    private static boolean isReadOnly(TxnRequest request) {
         return operations(request).allMatch(RequestOp::hasRequestRange);
     }
 
@@ -404,22 +411,26 @@ final class KeyRequests {
     }
 
     private void read(Authorizer authorizer, TxnRequest request, Callback<TxnResponse> callback) {
-        long began = time.nanos();
+        long startNanos = time.nanos();
         var authSnapshot = authorizer.rights();
         authorizer.enter(
                 needs -> needs.txn(request),
                 callback,
-                () -> work.later(callback, () -> readNow(authorizer, authSnapshot, request, began, callback)));
+                () -> work.later(callback, () -> readNow(authorizer, authSnapshot, request, startNanos, callback)));
     }
 
     private void readNow(
-            Authorizer authorizer, AuthSnapshot under, TxnRequest request, long began, Callback<TxnResponse> callback)
+            Authorizer authorizer,
+            AuthSnapshot under,
+            TxnRequest request,
+            long startNanos,
+            Callback<TxnResponse> callback)
             throws IOException {
         switch (machine.read(request)) {
             case Outcome.Done<TxnResponse>(var response) -> {
                 authorizer.leave(under, needs -> needs.txn(request), callback, response);
                 nodeMetrics.transacted(response.getResponsesCount());
-                long slow = slowNanos(began);
+                long slow = slowNanos(startNanos);
                 if (slow > 0) {
                     slowRequests.tellOfSlowTxn(slow, request, response);
                 }

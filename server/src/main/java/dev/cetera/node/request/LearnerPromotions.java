@@ -103,7 +103,7 @@ final class LearnerPromotions {
             return;
         }
         var counted = counting(callback);
-        requests.enterUpToDate(authorizer, Authorization::root, counted, _ -> {
+        requests.authorizeLinearizable(authorizer, Authorization::root, counted, _ -> {
             var why = check(learner);
             if (why == null) {
                 engine.proposer().promote(learner, MemberRequests.applied(counted, now -> counted.done(now.members())));

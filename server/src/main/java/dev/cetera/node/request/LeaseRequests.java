@@ -26,13 +26,13 @@ final class LeaseRequests {
     private final Engine engine;
     private final RaftRequests requests;
     private final BlockingExecutor work;
-    private final PeerVersions others;
+    private final PeerVersions peerVersions;
 
     LeaseRequests(Engine engine, RaftRequests requests, BlockingExecutor work) {
         this.engine = engine;
         this.requests = requests;
         this.work = work;
-        this.others = new PeerVersions(engine);
+        this.peerVersions = new PeerVersions(engine);
     }
 
     void grant(Authorizer authorizer, LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
@@ -47,16 +47,16 @@ final class LeaseRequests {
                     authorizer,
                     needs -> needs.request(entry),
                     callback,
-                    _ -> proposeUnlessForgotten(authorizer, entry, callback));
+                    _ -> proposeIfIdSupported(authorizer, entry, callback));
         }
     }
 
     /// Proposes a grant unless a member would lose that lease ID on restart, and so keep the lease's keys after
     /// expiry. Only members that respond are considered; otherwise no such lease could be granted while a member is
     /// down.
-    private void proposeUnlessForgotten(
+    private void proposeIfIdSupported(
             Authorizer authorizer, InternalRaftRequest.Builder grant, Callback<LeaseGrantResponse> callback) {
-        var _ = others.any(PeerClient.Versions::forgetsLeases).thenAccept(any -> {
+        var _ = peerVersions.any(PeerClient.Versions::forgetsLeases).thenAccept(any -> {
             if (any) {
                 callback.refused(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
             } else {

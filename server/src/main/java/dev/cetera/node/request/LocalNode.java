@@ -87,7 +87,7 @@ public final class LocalNode implements Node {
     private final Engine engine;
     private final Handlers handlers;
     private final Authorizer authorizer;
-    private final LocalNode nobodys;
+    private final LocalNode anonymousNode;
 
     /// Creates the node that acts as the member itself.
     ///
@@ -128,7 +128,7 @@ public final class LocalNode implements Node {
                 new Authenticator(engine, passwords),
                 new V2Requests(engine, passwords));
         this.authorizer = new Authorizer(engine.machine(), new Caller.Member());
-        this.nobodys = new LocalNode(engine, handlers);
+        this.anonymousNode = new LocalNode(engine, handlers);
     }
 
     /// Creates the node for anonymous callers.
@@ -136,21 +136,23 @@ public final class LocalNode implements Node {
         this.engine = engine;
         this.handlers = handlers;
         this.authorizer = new Authorizer(engine.machine(), new Caller.Anonymous());
-        this.nobodys = this;
+        this.anonymousNode = this;
     }
 
-    private LocalNode(Engine engine, Handlers handlers, Caller caller, LocalNode nobodys) {
+    private LocalNode(Engine engine, Handlers handlers, Caller caller, LocalNode anonymousNode) {
         this.engine = engine;
         this.handlers = handlers;
         this.authorizer = new Authorizer(engine.machine(), caller);
-        this.nobodys = nobodys;
+        this.anonymousNode = anonymousNode;
     }
 
     // Authentication and authorization
 
     @Override
     public Node as(Caller caller) {
-        return caller instanceof Caller.Anonymous ? nobodys : new LocalNode(engine, handlers, caller, nobodys);
+        return caller instanceof Caller.Anonymous
+                ? anonymousNode
+                : new LocalNode(engine, handlers, caller, anonymousNode);
     }
 
     @Override
@@ -395,24 +397,24 @@ public final class LocalNode implements Node {
 
     @Override
     public void defragment(Callback<DefragmentResponse> callback) {
-        ifOperator(callback, () -> handlers.maintenance().defragment(callback));
+        ifRootForMaintenance(callback, () -> handlers.maintenance().defragment(callback));
     }
 
     @Override
     public void hash(Callback<HashResponse> callback) {
-        ifOperator(callback, () -> handlers.maintenance().hash(callback));
+        ifRootForMaintenance(callback, () -> handlers.maintenance().hash(callback));
     }
 
     @Override
     public void hashKv(long revision, Callback<HashKVResponse> callback) {
         // Peer requests are served by the member's own node.
         boolean forPeer = authorizer.caller() instanceof Caller.Member;
-        ifOperator(callback, () -> handlers.maintenance().hashKv(revision, forPeer, callback));
+        ifRootForMaintenance(callback, () -> handlers.maintenance().hashKv(revision, forPeer, callback));
     }
 
     @Override
     public void snapshot(Callback<SnapshotSource> callback) {
-        ifOperator(callback, () -> handlers.maintenance().snapshot(callback));
+        ifRootForMaintenance(callback, () -> handlers.maintenance().snapshot(callback));
     }
 
     @Override
@@ -491,7 +493,7 @@ public final class LocalNode implements Node {
     }
 
     /// Like [#ifRoot], but reports the error as etcd's Maintenance service does, without a status code.
-    private void ifOperator(Callback<?> callback, Runnable then) {
+    private void ifRootForMaintenance(Callback<?> callback, Runnable then) {
         var why = authorizer.refuses(Authorization::root);
         if (why == null) {
             then.run();

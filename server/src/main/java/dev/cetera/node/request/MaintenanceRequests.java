@@ -53,7 +53,7 @@ final class MaintenanceRequests {
             callback.refused(Refusal.UNKNOWN_ALARM_TYPE);
             return;
         }
-        if (raisesNothing(request)) {
+        if (isNoOpAlarm(request)) {
             requests.enter(
                     authorizer, Authorization::root, callback, _ -> callback.done(AlarmResponse.getDefaultInstance()));
             return;
@@ -65,7 +65,7 @@ final class MaintenanceRequests {
     /// alarm encodes to no bytes, and etcd members would use that as its backend key. bolt rejects empty keys, so
     /// the entry would crash them, and again on each restart. With a member ID, etcd 3.4 stores the alarm and 3.5
     /// does not.
-    private boolean raisesNothing(AlarmRequest request) {
+    private boolean isNoOpAlarm(AlarmRequest request) {
         return request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.NONE
                 && (request.getMemberID() == 0 || Feature.ALARM_TYPE_CHECK.in(engine.usableVersion()));
@@ -165,7 +165,7 @@ final class MaintenanceRequests {
 
     /// Runs a job that writes to the backend. A full disk fails only the request, because the backend is unchanged
     /// and still usable.
-    private void write(String what, Callback<?> callback, BlockingExecutor.Job job) {
+    private void write(String operation, Callback<?> callback, BlockingExecutor.Job job) {
         writing.later(callback, () -> {
             try {
                 job.run();
@@ -173,7 +173,7 @@ final class MaintenanceRequests {
                 if (!engine.machine().backend().isWritable()) {
                     throw full;
                 }
-                LOG.error("failed to " + what + " (" + full.getMessage() + ")");
+                LOG.error("failed to " + operation + " (" + full.getMessage() + ")");
                 callback.refused(Refusal.NO_SPACE);
             }
         });

@@ -76,7 +76,7 @@ final class MemberRequests {
         var added = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
         var why = request.getIsLearner() ? capabilities().refusesLearners() : null;
         if (why == null) {
-            why = whenStrict(() -> judge().add(added, engine.release()));
+            why = whenStrict(() -> reconfigCheck().add(added, engine.release()));
         }
         propose(
                 authorizer,
@@ -92,7 +92,7 @@ final class MemberRequests {
     void remove(Authorizer authorizer, MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
         propose(
                 authorizer,
-                whenStrict(() -> judge().remove(request.getID())),
+                whenStrict(() -> reconfigCheck().remove(request.getID())),
                 requestId -> Members.remove(requestId, request.getID()),
                 callback,
                 now -> callback.done(MemberRemoveResponse.newBuilder()
@@ -128,25 +128,25 @@ final class MemberRequests {
         return new Capabilities(engine.usableVersion());
     }
 
-    private StrictReconfigCheck judge() {
+    private StrictReconfigCheck reconfigCheck() {
         return new StrictReconfigCheck(engine.membership(), engine.memberId(), transport::activeSince, time.nanos());
     }
 
-    private @Nullable Refusal whenStrict(Supplier<@Nullable Refusal> judgement) {
-        return config.clustering().caution() == Caution.STRICT ? judgement.get() : null;
+    private @Nullable Refusal whenStrict(Supplier<@Nullable Refusal> check) {
+        return config.clustering().caution() == Caution.STRICT ? check.get() : null;
     }
 
     /// Proposes a membership change unless a local check has rejected it.
     ///
-    /// @param beforehand the error from the local checks, or null; it is returned even without a quorum
+    /// @param localRefusal the error from the local checks, or null; it is returned even without a quorum
     private void propose(
             Authorizer authorizer,
-            @Nullable Refusal beforehand,
+            @Nullable Refusal localRefusal,
             LongFunction<ConfChange> change,
             Callback<?> callback,
             Consumer<Membership> then) {
-        if (beforehand != null) {
-            callback.refused(beforehand);
+        if (localRefusal != null) {
+            callback.refused(localRefusal);
             return;
         }
         requests.reconfigure(authorizer, change, applied(callback, then));

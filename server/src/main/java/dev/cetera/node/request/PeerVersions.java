@@ -21,19 +21,19 @@ final class PeerVersions {
     }
 
     /// Returns whether every other member's report satisfies the predicate.
-    CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> what) {
+    CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> predicate) {
         var all = CompletableFuture.completedFuture(true);
         for (var member : others()) {
-            all = all.thenCombine(says(member, what), Boolean::logicalAnd);
+            all = all.thenCombine(reportMatches(member, predicate), Boolean::logicalAnd);
         }
         return all;
     }
 
     /// Returns whether any other member's report satisfies the predicate.
-    CompletableFuture<Boolean> any(Predicate<PeerClient.Versions> what) {
+    CompletableFuture<Boolean> any(Predicate<PeerClient.Versions> predicate) {
         var any = CompletableFuture.completedFuture(false);
         for (var member : others()) {
-            any = any.thenCombine(says(member, what), Boolean::logicalOr);
+            any = any.thenCombine(reportMatches(member, predicate), Boolean::logicalOr);
         }
         return any;
     }
@@ -56,10 +56,10 @@ final class PeerVersions {
                 .toList();
     }
 
-    private CompletableFuture<Boolean> says(Member member, Predicate<PeerClient.Versions> what) {
+    private CompletableFuture<Boolean> reportMatches(Member member, Predicate<PeerClient.Versions> predicate) {
         if (engine.link().activeSince(member.id()).isEmpty()) {
             return CompletableFuture.completedFuture(false);
         }
-        return engine.peers().versions(member).handle((versions, _) -> versions != null && what.test(versions));
+        return engine.peers().versions(member).handle((versions, _) -> versions != null && predicate.test(versions));
     }
 }

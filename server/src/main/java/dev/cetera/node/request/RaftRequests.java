@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Submits client requests to an [Engine] and returns typed responses. Thread-safe: stateless.
 final class RaftRequests {
     /// The maximum number of attempts for a request if the auth revision changes while it is in flight.
-    private static final int MOST_TRIES = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
     private final Engine engine;
 
@@ -37,7 +37,7 @@ final class RaftRequests {
                 authorizer,
                 request,
                 type,
-                MOST_TRIES,
+                MAX_ATTEMPTS,
                 new TimedCallback<>(
                         callback,
                         engine.time(),
@@ -57,14 +57,14 @@ final class RaftRequests {
             enter(authorizer, need, callback, then);
         } else {
             // This request is not checked at apply time, so a revoked permission must be detected now.
-            enterUpToDate(authorizer, need, callback, then);
+            authorizeLinearizable(authorizer, need, callback, then);
         }
     }
 
     /// Proposes a membership change if the caller is root. A conf change carries no user and is not checked at
     /// apply time, so the check uses the up-to-date auth state.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        enterUpToDate(
+        authorizeLinearizable(
                 authorizer,
                 Authorization::root,
                 callback,
@@ -118,12 +118,12 @@ final class RaftRequests {
         if (authorizer.refuses(authSnapshot, need) == null) {
             then.accept(authSnapshot);
         } else {
-            enterUpToDate(authorizer, need, callback, then);
+            authorizeLinearizable(authorizer, need, callback, then);
         }
     }
 
     /// Performs a linearizable read, then runs `then` if the caller is authorized.
-    void enterUpToDate(
+    void authorizeLinearizable(
             Authorizer authorizer,
             Function<Authorization, @Nullable Refusal> need,
             Callback<?> callback,

@@ -72,7 +72,7 @@ final class ReleasePlan {
         }
         obstacles.addAll(VersionRequirements.unmet(now, hasV2Content, target));
         if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(current)) {
-            now.members().forEach(member -> checkLearnerMark(member, conf));
+            now.members().forEach(member -> checkLearnerFlag(member, conf));
         }
         if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(target) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(current)) {
             now.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
@@ -95,7 +95,7 @@ final class ReleasePlan {
 
     /// Checks a member's learner flag. etcd 3.4 and 3.5 can leave a flag that contradicts raft's configuration, and
     /// from 3.6 on the flag decides which members vote.
-    private void checkLearnerMark(Member member, ConfState conf) {
+    private void checkLearnerFlag(Member member, ConfState conf) {
         if (member.learner() && conf.voters().contains(member.id())) {
             obstacles.add("member " + name(member) + " votes but is listed as a learner; use ceteractl member promote");
         } else if (!member.learner() && conf.learners().contains(member.id())) {

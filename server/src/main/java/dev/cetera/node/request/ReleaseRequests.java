@@ -35,7 +35,7 @@ final class ReleaseRequests {
             callback.refused(Refusal.UNKNOWN_RELEASE);
             return;
         }
-        requests.enterUpToDate(authorizer, Authorization::root, callback, _ -> {
+        requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
             var _ = new PeerVersions(engine)
                     .ofAllMembers()
                     .thenAccept(responses -> step(request, release.withoutPatch(), responses, callback))

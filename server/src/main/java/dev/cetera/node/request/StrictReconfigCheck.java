@@ -34,7 +34,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
     @Nullable
     Refusal add(Member added, Version release) {
         if (!added.learner() && !mayGrow()) {
-            LOG.warning("not enough started members, rejecting member add " + described(added));
+            LOG.warning("not enough started members, rejecting member add " + format(added));
             return Refusal.TOO_FEW_STARTED;
         }
         var voters = voters();
@@ -42,7 +42,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
                 ? Math.min(voters.size(), (voters.size() + 1) / 2 + 1)
                 : voters.size();
         if (connected(voters) < needed) {
-            LOG.warning("not healthy for reconfigure, rejecting member add " + described(added));
+            LOG.warning("not healthy for reconfigure, rejecting member add " + format(added));
             return Refusal.UNHEALTHY;
         }
         return null;
@@ -95,12 +95,12 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         return null;
     }
 
-    private static boolean quorumStarted(String what, long started, int size) {
+    private static boolean quorumStarted(String operation, long started, int size) {
         int quorum = size / 2 + 1;
         if (started >= quorum) {
             return true;
         }
-        CLUSTER_LOG.warning("Reject " + what + " member request: the number of started member (" + started
+        CLUSTER_LOG.warning("Reject " + operation + " member request: the number of started member (" + started
                 + ") will be less than the quorum number of the cluster (" + quorum + ")");
         return false;
     }
@@ -126,7 +126,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
     }
 
     /// Formats a member the way Go prints etcd's struct.
-    private static String described(Member member) {
+    private static String format(Member member) {
         return "{ID:" + MemberId.text(member.id()) + " RaftAttributes:{PeerURLs:["
                 + String.join(" ", member.peerUrls()) + "]} Attributes:{Name:" + member.name() + " ClientURLs:["
                 + String.join(" ", member.clientUrls()) + "]}}";

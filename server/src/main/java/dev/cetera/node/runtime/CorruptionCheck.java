@@ -100,7 +100,7 @@ public final class CorruptionCheck {
         LOG.info(id(memberId) + " starting initial corruption check with timeout " + GoDuration.text(timeoutNanos)
                 + "...");
         return ownHash()
-                .thenCompose(own -> ask(own.revision()).thenAccept(all -> {
+                .thenCompose(own -> fetchPeerHashes(own.revision()).thenAccept(all -> {
                     long different = all.stream()
                             .filter(peerHash -> differsInitially(own, peerHash))
                             .count();
@@ -115,7 +115,7 @@ public final class CorruptionCheck {
     private boolean differsInitially(KvHash own, PeerHash peerHash) {
         var hash = peerHash.hash();
         if (hash == null) {
-            tellWhyNot(own, peerHash);
+            logUnavailableRevision(own, peerHash);
             return false;
         }
         if (hash.getHash() == own.hash() || !isComparable(own)) {
@@ -134,7 +134,7 @@ public final class CorruptionCheck {
         return true;
     }
 
-    private void tellWhyNot(KvHash own, PeerHash peerHash) {
+    private void logUnavailableRevision(KvHash own, PeerHash peerHash) {
         var failure = peerHash.failure();
         var why = failure == null ? null : failure.refusal();
         if (why != Refusal.FUTURE_REVISION && why != Refusal.COMPACTED) {
@@ -158,7 +158,7 @@ public final class CorruptionCheck {
         }
         LOG.debug("comparing the keys of all members");
         var _ = ownHash()
-                .thenCompose(before -> ask(before.revision())
+                .thenCompose(before -> fetchPeerHashes(before.revision())
                         .thenCompose(all -> linearized()
                                 .thenCompose(_ -> ownHash())
                                 .thenAccept(after -> compare(before, after, all))))
@@ -239,7 +239,7 @@ public final class CorruptionCheck {
             return CompletableFuture.completedFuture(null);
         }
         var own = newestFirst.getFirst();
-        return ask(own.revision())
+        return fetchPeerHashes(own.revision())
                 .thenCompose(all -> compareCompactions(
                         isConclusive(own, all) ? List.of() : newestFirst.subList(1, newestFirst.size())));
     }
@@ -303,7 +303,7 @@ public final class CorruptionCheck {
     }
 
     /// Fetches the hashes of all other members concurrently. Each request completes within a bounded time.
-    private CompletableFuture<List<PeerHash>> ask(long revision) {
+    private CompletableFuture<List<PeerHash>> fetchPeerHashes(long revision) {
         var others = members.get().members().stream()
                 .filter(member -> member.id() != memberId && !member.peerUrls().isEmpty())
                 .map(member -> peerClient
@@ -313,13 +313,13 @@ public final class CorruptionCheck {
                 .toList();
         return CompletableFuture.allOf(others.toArray(CompletableFuture[]::new)).thenApply(_ -> {
             var all = others.stream().map(CompletableFuture::join).toList();
-            all.forEach(peerHash -> tellFailure(peerHash, revision));
+            all.forEach(peerHash -> logFailure(peerHash, revision));
             return all;
         });
     }
 
     /// Logs a failed hash request. The failure is from the last URL that was tried.
-    private void tellFailure(PeerHash peerHash, long revision) {
+    private void logFailure(PeerHash peerHash, long revision) {
         var failure = peerHash.failure();
         if (failure != null) {
             LOG.warning(id(memberId) + " hash-kv error \"" + failure.getMessage() + "\" on peer \""

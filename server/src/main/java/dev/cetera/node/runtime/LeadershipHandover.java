@@ -28,10 +28,10 @@ public final class LeadershipHandover {
     private final long timeoutNanos;
 
     /// Whether [#run] has been called before. The reason for skipping the transfer is logged only the first time.
-    private boolean again;
+    private boolean hasRun;
 
     /// The previous transferee, or 0 for none.
-    private long tried;
+    private long lastTransferee;
 
     /// Creates the handover.
     ///
@@ -61,11 +61,11 @@ public final class LeadershipHandover {
                 failed(Refusal.UNHEALTHY.text());
             }
         }
-        again = true;
+        hasRun = true;
     }
 
     private void skipped(String why) {
-        if (!again) {
+        if (!hasRun) {
             LOG.info("skipped leadership transfer for " + why);
         }
     }
@@ -79,14 +79,14 @@ public final class LeadershipHandover {
                 .mapToLong(Member::id)
                 .filter(id -> transport.activeSince(id).isPresent())
                 .boxed()
-                .max(Comparator.<Long>comparingInt(id -> id == tried ? 0 : 1)
+                .max(Comparator.<Long>comparingInt(id -> id == lastTransferee ? 0 : 1)
                         .thenComparingLong(id -> now - transport.activeSince(id).orElse(now)))
                 .map(OptionalLong::of)
                 .orElse(OptionalLong.empty());
     }
 
     private void transfer(long successor) throws InterruptedException {
-        tried = successor;
+        lastTransferee = successor;
         // Completes with the error message, or an empty string on success.
         var failure = new CompletableFuture<String>();
         engine.transferLeader(successor, new Callback<>() {

@@ -31,7 +31,7 @@ final class WorkerPools {
     private static final int MAX_KEY_HASHES_WAITING = 8;
 
     /// How long shutdown waits for long operations to finish.
-    private static final long END_SECONDS = 10;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 10;
 
     private final ExecutorService workers;
     private final ExecutorService readers;
@@ -119,7 +119,7 @@ final class WorkerPools {
     ///
     /// @return false if a job is still running
     boolean awaitEnd() throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
         boolean ended = true;
         for (var each : List.of(readers, workers, maintainer, keyHasher)) {
             ended &= each.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS);

@@ -15,7 +15,7 @@ public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
     private final LongConsumer whenRead;
     private final Consumer<Throwable> fatal;
-    private final byte[] piece = new byte[1 << 16];
+    private final byte[] buffer = new byte[1 << 16];
     private long position;
     private boolean read;
 
@@ -42,9 +42,9 @@ public final class BackendSnapshotSource implements SnapshotSource {
 
     @Override
     public int read(ByteBuffer into) {
-        int length = readPiece(Math.min(piece.length, into.remaining()));
+        int length = readChunk(Math.min(buffer.length, into.remaining()));
         if (length > 0) {
-            into.put(piece, 0, length);
+            into.put(buffer, 0, length);
             position += length;
         }
         if (position == size() && !read) {
@@ -55,12 +55,12 @@ public final class BackendSnapshotSource implements SnapshotSource {
     }
 
     /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
-    private int readPiece(int most) {
+    private int readChunk(int maxBytes) {
         try {
-            return file.readCopy(position, piece, 0, most);
-        } catch (RuntimeException | Error broken) {
-            fatal.accept(broken);
-            throw broken;
+            return file.readCopy(position, buffer, 0, maxBytes);
+        } catch (RuntimeException | Error failure) {
+            fatal.accept(failure);
+            throw failure;
         }
     }
 

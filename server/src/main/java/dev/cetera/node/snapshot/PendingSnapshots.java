@@ -21,10 +21,10 @@ public final class PendingSnapshots {
     private final ArrayDeque<Message.InstallSnapshot> waiting = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private boolean making;
+    private boolean creating;
 
     @GuardedBy("this")
-    private int underWay;
+    private int inFlight;
 
     /// The retention deadlines of delivered snapshots, earliest first.
     @GuardedBy("this")
@@ -42,27 +42,27 @@ public final class PendingSnapshots {
     /// Returns the next snapshot to create, or null if there is none or one is being created. The caller must call
     /// [#made] after each non-null result.
     public synchronized Message.@Nullable InstallSnapshot next() {
-        if (making) {
+        if (creating) {
             return null;
         }
         var next = waiting.poll();
-        making = next != null;
+        creating = next != null;
         return next;
     }
 
     /// Records that the current snapshot was created or abandoned.
     public synchronized void made() {
-        making = false;
+        creating = false;
     }
 
     /// Records that a snapshot was passed to the [dev.cetera.node.spi.RaftTransport].
     public synchronized void left() {
-        underWay++;
+        inFlight++;
     }
 
     /// Records the outcome that the transport reported for a snapshot.
     public synchronized void ended(boolean delivered, long nowNanos) {
-        underWay--;
+        inFlight--;
         if (delivered) {
             arrived.add(nowNanos + HELD_AFTER_NANOS);
         }
@@ -70,7 +70,7 @@ public final class PendingSnapshots {
 
     /// Returns the number of snapshots that are queued, being created or in flight.
     public synchronized int unsettled() {
-        return waiting.size() + (making ? 1 : 0) + underWay;
+        return waiting.size() + (creating ? 1 : 0) + inFlight;
     }
 
     /// Returns whether the raft log must not be compacted now.
@@ -78,6 +78,6 @@ public final class PendingSnapshots {
         while (!arrived.isEmpty() && nowNanos - arrived.peek() >= 0) {
             arrived.remove();
         }
-        return making || !waiting.isEmpty() || underWay > 0 || !arrived.isEmpty();
+        return creating || !waiting.isEmpty() || inFlight > 0 || !arrived.isEmpty();
     }
 }

@@ -36,7 +36,7 @@ public final class ReceivedDatabases {
     }
 
     /// The maximum number of concurrent downloads. Two can overlap in a leader change, and each may fill the disk.
-    static final int MAX_AT_ONCE = 2;
+    static final int MAX_CONCURRENT = 2;
 
     private static final Log SNAP_LOG = Log.of("snap");
 
@@ -97,7 +97,7 @@ public final class ReceivedDatabases {
     }
 
     private synchronized void begin() throws IOException {
-        if (arriving >= MAX_AT_ONCE) {
+        if (arriving >= MAX_CONCURRENT) {
             throw new IOException("too many database snapshots at once");
         }
         arriving++;
@@ -117,7 +117,7 @@ public final class ReceivedDatabases {
                 use.taken++;
             }
             case IGNORED -> use.unsettled--;
-            case INSTALLED -> forgetTakenUpTo(index);
+            case INSTALLED -> releaseAcceptedUpTo(index);
         }
         uses.values().removeIf(Use::isOver);
         delete(other ->
@@ -127,7 +127,7 @@ public final class ReceivedDatabases {
     /// Releases the accepted snapshots up to `index`. Raft may have accepted an older one just before, which is
     /// then never installed.
     @GuardedBy("this")
-    private void forgetTakenUpTo(long index) {
+    private void releaseAcceptedUpTo(long index) {
         uses.forEach((other, use) -> use.taken = Long.compareUnsigned(other, index) <= 0 ? 0 : use.taken);
     }
 
@@ -156,7 +156,7 @@ public final class ReceivedDatabases {
     }
 
     private final class FileSink implements RaftReceiver.SnapshotSink {
-        private final long beganNanos = time.nanos();
+        private final long startNanos = time.nanos();
         private final Message.InstallSnapshot message;
         private final IncomingDatabase file;
         private boolean open = true;
@@ -177,7 +177,7 @@ public final class ReceivedDatabases {
             long writtenNanos = time.nanos();
             file.complete(path -> {
                 long now = time.nanos();
-                nodeMetrics.databaseReceived(now - writtenNanos, now - beganNanos);
+                nodeMetrics.databaseReceived(now - writtenNanos, now - startNanos);
                 ReceivedState.check(disk, path, message.snapshot());
             });
             publish(index, file);

@@ -45,7 +45,7 @@ public interface PeerClient {
             String ready,
             String peersEtcd,
             String certificateRejection) {
-        private static final String OURS = "cetera";
+        private static final String CETERA = "cetera";
 
         public Versions(String server, String cluster, String program, String newest, String ready, String peersEtcd) {
             this(server, cluster, program, newest, ready, peersEtcd, "");
@@ -60,7 +60,7 @@ public interface PeerClient {
             return new Versions(
                     release.text(),
                     cluster == null ? "not_decided" : cluster.text(),
-                    OURS,
+                    CETERA,
                     Releases.NEWEST.text(),
                     ready == null ? "" : ready.text(),
                     peersEtcd == null ? "" : peersEtcd.text());
@@ -88,13 +88,13 @@ public interface PeerClient {
 
         /// Returns whether the member accepts a pre-hashed password.
         public boolean takesHashes() {
-            return program.equals(OURS);
+            return program.equals(CETERA);
         }
 
         /// Returns whether the member loses leases with a negative ID or the maximum ID on every restart.
         public boolean forgetsLeases() {
             var release = Version.parse(server);
-            return !program.equals(OURS) && release != null && !Feature.ALL_LEASE_IDS_RESTORED.in(release);
+            return !program.equals(CETERA) && release != null && !Feature.ALL_LEASE_IDS_RESTORED.in(release);
         }
 
         /// Returns whether the member accepts a permission with an empty key range. Later etcd 3.4 releases
@@ -142,38 +142,38 @@ public interface PeerClient {
 
     /// A client for a member without peers.
     PeerClient NONE = new PeerClient() {
-        private <T> CompletableFuture<T> nobody() {
+        private <T> CompletableFuture<T> noPeers() {
             return CompletableFuture.failedFuture(new PeerException("there is no other member"));
         }
 
         @Override
         public CompletableFuture<Versions> versions(Member member) {
-            return nobody();
+            return noPeers();
         }
 
         @Override
         public CompletableFuture<ClusterView> members(String peerUrl) {
-            return nobody();
+            return noPeers();
         }
 
         @Override
         public CompletableFuture<Long> renew(Member leader, long lease) {
-            return nobody();
+            return noPeers();
         }
 
         @Override
         public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request) {
-            return nobody();
+            return noPeers();
         }
 
         @Override
         public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
-            return nobody();
+            return noPeers();
         }
 
         @Override
         public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
-            return nobody();
+            return noPeers();
         }
     };
 }

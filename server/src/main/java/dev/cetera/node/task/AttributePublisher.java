@@ -44,7 +44,7 @@ final class AttributePublisher {
     private final Runnable published;
     private final RetryGuard retryGuard = new RetryGuard();
 
-    private volatile boolean known;
+    private volatile boolean isPublished;
 
     /// Whether this member has applied everything that was committed at some moment after its start.
     private volatile boolean caughtUp;
@@ -82,8 +82,8 @@ final class AttributePublisher {
         this.published = published;
     }
 
-    void unlessKnown() {
-        if (known
+    void publishIfNeeded() {
+        if (isPublished
                 || status.get().leader() == 0
                 || members.get().version() == null
                 || !retryGuard.begin(time.nanos(), config.requestTimeoutNanos())) {
@@ -129,7 +129,7 @@ final class AttributePublisher {
     private void publish() {
         var attributes = new Member.Attributes(config.name(), config.clientUrls());
         proposed = true;
-        proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::known));
+        proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::onPublished));
     }
 
     /// Handles a membership loaded from a snapshot, which may already contain this member's published attributes.
@@ -139,13 +139,13 @@ final class AttributePublisher {
                 && self != null
                 && self.attributes().equals(new Member.Attributes(config.name(), config.clientUrls()))) {
 
-            known();
+            onPublished();
         }
     }
 
-    private void known() {
-        if (!known) {
-            known = true;
+    private void onPublished() {
+        if (!isPublished) {
+            isPublished = true;
             caughtUp = true;
             followCluster();
             beforePublished.run();

@@ -47,8 +47,8 @@ final class AutoCompaction {
         }
     }
 
-    private void compact(Compactor asking, long revision) {
-        LOG.notice("Starting auto-compaction at revision " + revision + " (retention: " + asking.retention() + ")");
+    private void compact(Compactor policy, long revision) {
+        LOG.notice("Starting auto-compaction at revision " + revision + " (retention: " + policy.retention() + ")");
         var request = InternalRaftRequest.newBuilder()
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision));
         proposer.propose(request, new Callback<>() {
@@ -66,13 +66,13 @@ final class AutoCompaction {
                     succeeded(); // already compacted by another request
                     return;
                 }
-                asking.failed();
+                policy.failed();
                 LOG.notice("Failed auto-compaction at revision " + revision + " (" + why.text() + ")");
-                LOG.notice("Retry after " + GoDuration.text(asking.retryNanos()));
+                LOG.notice("Retry after " + GoDuration.text(policy.retryNanos()));
             }
 
             private void succeeded() {
-                asking.succeeded();
+                policy.succeeded();
                 LOG.notice("Finished auto-compaction at revision " + revision);
             }
         });

@@ -23,18 +23,18 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe, as its components are.
 public final class BackgroundTasks {
-    private static final int MEMBERS_WAITING = 65_536;
+    private static final int MAX_PEER_WAITERS = 65_536;
 
-    private static final int TOKENS_WAITING = 4_096;
+    private static final int MAX_TOKEN_WAITERS = 4_096;
 
     private final LeaseRenewer leaseRenewer;
-    private final LeaderForwarder questions;
+    private final LeaderForwarder leaderForwarder;
     private final NoLeaderNotifier noLeaderNotifier;
     private final LeaseRouter leaseRouter;
-    private final AppliedIndexWaiters appliedIndexWaiters = new AppliedIndexWaiters(MEMBERS_WAITING);
+    private final AppliedIndexWaiters appliedIndexWaiters = new AppliedIndexWaiters(MAX_PEER_WAITERS);
     /// The waiters for token indexes. They have their own limit, because any client can forge a token with a future
     /// index and must not crowd out the peers that renew leases here.
-    private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(TOKENS_WAITING);
+    private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(MAX_TOKEN_WAITERS);
     private final LeaseCheckpointer leaseCheckpointer;
     private final TimeSource time;
     private final LeaseExpiry leaseExpiry;
@@ -61,9 +61,11 @@ public final class BackgroundTasks {
                 config.settings().gate("LeaseCheckpoint"));
         this.leaseRenewer =
                 new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.meters());
-        this.questions = new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
+        this.leaderForwarder =
+                new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
-        this.leaseRouter = new LeaseRouter(leaseRenewer, questions, machine.leases(), around.peers(), time, config);
+        this.leaseRouter =
+                new LeaseRouter(leaseRenewer, leaderForwarder, machine.leases(), around.peers(), time, config);
         this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.meters());
         this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer, peerReleases);
         this.attributePublisher = new AttributePublisher(
@@ -97,7 +99,7 @@ public final class BackgroundTasks {
     }
 
     public LeaderForwarder leaderForwarder() {
-        return questions;
+        return leaderForwarder;
     }
 
     public NoLeaderNotifier leaderLoss() {
@@ -120,7 +122,7 @@ public final class BackgroundTasks {
 
     /// Runs the tasks that are due on every tick.
     public void tick(long nowNanos) {
-        questions.tick();
+        leaderForwarder.tick();
         noLeaderNotifier.tick(nowNanos);
         appliedIndexWaiters.expire(nowNanos);
         tokens.expire(nowNanos);
@@ -134,12 +136,12 @@ public final class BackgroundTasks {
 
     /// Runs the tasks that are due every 500 ms.
     public void sweep(long nowNanos) {
-        questions.expire(nowNanos);
+        leaderForwarder.expire(nowNanos);
         leaseRenewer.expire(nowNanos);
         leaseExpiry.revokeEnded(nowNanos);
         leaseCheckpointer.check(nowNanos);
         v2KeyExpiry.check();
-        attributePublisher.unlessKnown();
+        attributePublisher.publishIfNeeded();
         versions.check();
     }
 
@@ -148,7 +150,7 @@ public final class BackgroundTasks {
         leaseExpiry.promoted(term);
         leaseCheckpointer.promoted(term, time.nanos());
         versions.newTerm(term);
-        attributePublisher.unlessKnown();
+        attributePublisher.publishIfNeeded();
     }
 
     /// Notifies the tasks that this member is no longer the lease primary.
@@ -164,7 +166,7 @@ public final class BackgroundTasks {
     /// Notifies the tasks that member attributes, the cluster version or the downgrade state may have changed.
     public void clusterChanged() {
         attributePublisher.followCluster();
-        attributePublisher.unlessKnown();
+        attributePublisher.publishIfNeeded();
         versions.check();
     }
 
@@ -176,7 +178,7 @@ public final class BackgroundTasks {
 
     public void close() {
         leaseRenewer.close();
-        questions.close();
+        leaderForwarder.close();
         appliedIndexWaiters.close();
         tokens.close();
     }

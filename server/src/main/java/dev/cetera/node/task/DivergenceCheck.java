@@ -136,7 +136,7 @@ public final class DivergenceCheck {
         var _ = linearized()
                 .thenCompose(before -> sample(peers, before)
                         .thenCompose(samples -> linearized()
-                                .thenAccept(after -> conclude(samples, before, after, voters.size(), others.size()))))
+                                .thenAccept(after -> evaluate(samples, before, after, voters.size(), others.size()))))
                 .whenComplete((_, _) -> {
                     nextNanos = time.nanos() + (failedRounds > 0 ? REPEAT_NANOS : INTERVAL_NANOS);
                     running.set(false);
@@ -203,7 +203,7 @@ public final class DivergenceCheck {
         }
     }
 
-    private void conclude(List<Sample> samples, Progress before, Progress after, int voters, int others) {
+    private void evaluate(List<Sample> samples, Progress before, Progress after, int voters, int others) {
         List<Sample> differing = List.of();
         for (var difference : Difference.values()) {
             var found = samples.stream()

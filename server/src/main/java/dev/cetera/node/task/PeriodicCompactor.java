@@ -15,35 +15,35 @@ final class PeriodicCompactor implements Compactor {
     private final long periodNanos;
     private final long intervalNanos;
     private final long sampleNanos;
-    private final int most;
-    private final Deque<Long> noted = new ArrayDeque<>();
+    private final int maxSamples;
+    private final Deque<Long> samples = new ArrayDeque<>();
 
     private long nextSampleNanos;
     private boolean first = true;
-    private volatile long askedNanos;
+    private volatile long proposedNanos;
     private volatile long lastNanos;
-    private volatile boolean underWay;
+    private volatile boolean inFlight;
 
     PeriodicCompactor(long periodNanos, long nowNanos) {
         this.periodNanos = periodNanos;
         this.intervalNanos = Math.min(periodNanos, HOUR_NANOS);
         this.sampleNanos = Math.max(1, intervalNanos / SAMPLES);
-        this.most = (int) Math.min(Integer.MAX_VALUE, periodNanos / sampleNanos + 1);
+        this.maxSamples = (int) Math.min(Integer.MAX_VALUE, periodNanos / sampleNanos + 1);
         this.nextSampleNanos = nowNanos;
         this.lastNanos = nowNanos;
     }
 
     @Override
     public long due(long nowNanos, long revision, Role role) {
-        if (underWay || nowNanos - nextSampleNanos < 0) {
+        if (inFlight || nowNanos - nextSampleNanos < 0) {
             return 0;
         }
         // Read the oldest sample before adding the new one, so that it is one period old.
-        long oldest = noted.isEmpty() ? 0 : noted.getFirst();
+        long oldest = samples.isEmpty() ? 0 : samples.getFirst();
         boolean due = nowNanos - lastNanos >= (first ? periodNanos : intervalNanos);
-        noted.addLast(revision);
-        if (noted.size() > most) {
-            noted.removeFirst();
+        samples.addLast(revision);
+        if (samples.size() > maxSamples) {
+            samples.removeFirst();
         }
         nextSampleNanos += sampleNanos;
         if (nowNanos - nextSampleNanos >= 0) {
@@ -53,20 +53,20 @@ final class PeriodicCompactor implements Compactor {
             return 0;
         }
         first = false;
-        askedNanos = nowNanos;
-        underWay = true;
+        proposedNanos = nowNanos;
+        inFlight = true;
         return oldest;
     }
 
     @Override
     public void succeeded() {
-        lastNanos = askedNanos;
-        underWay = false;
+        lastNanos = proposedNanos;
+        inFlight = false;
     }
 
     @Override
     public void failed() {
-        underWay = false;
+        inFlight = false;
     }
 
     @Override

@@ -6,46 +6,46 @@ import java.util.concurrent.TimeUnit;
 final class RevisionCompactor implements Compactor {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    private final long kept;
+    private final long retainedRevisions;
     private long nextNanos;
-    private volatile long asked;
-    private volatile long done;
-    private volatile boolean underWay;
+    private volatile long proposedRevision;
+    private volatile long compactedRevision;
+    private volatile boolean inFlight;
 
-    RevisionCompactor(long kept, long nowNanos) {
-        this.kept = kept;
+    RevisionCompactor(long retainedRevisions, long nowNanos) {
+        this.retainedRevisions = retainedRevisions;
         this.nextNanos = nowNanos + INTERVAL_NANOS;
     }
 
     @Override
     public long due(long nowNanos, long revision, Role role) {
-        if (underWay || nowNanos - nextNanos < 0) {
+        if (inFlight || nowNanos - nextNanos < 0) {
             return 0;
         }
         nextNanos = nowNanos + INTERVAL_NANOS;
-        long target = revision - kept;
-        if (role == Role.PASSIVE || target <= 0 || target == done) {
+        long target = revision - retainedRevisions;
+        if (role == Role.PASSIVE || target <= 0 || target == compactedRevision) {
             return 0;
         }
-        asked = target;
-        underWay = true;
+        proposedRevision = target;
+        inFlight = true;
         return target;
     }
 
     @Override
     public void succeeded() {
-        done = asked;
-        underWay = false;
+        compactedRevision = proposedRevision;
+        inFlight = false;
     }
 
     @Override
     public void failed() {
-        underWay = false;
+        inFlight = false;
     }
 
     @Override
     public String retention() {
-        return kept + " revisions";
+        return retainedRevisions + " revisions";
     }
 
     @Override

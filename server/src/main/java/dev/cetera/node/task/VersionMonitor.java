@@ -42,7 +42,7 @@ final class VersionMonitor {
     static final long ROUND_NANOS = 4_000_000_000L;
 
     /// How long a bootstrapping cluster waits for unresponsive members. It cannot serve clients until it has a version.
-    private static final long FOUNDING_NANOS = 1_000_000_000L;
+    private static final long BOOTSTRAP_TIMEOUT_NANOS = 1_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
 
@@ -58,13 +58,13 @@ final class VersionMonitor {
     private final long downgradeCheckNanos;
 
     private final PatchReleaseWarnings patchWarnings = new PatchReleaseWarnings(LOG::warning);
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicBoolean roundInFlight = new AtomicBoolean();
 
     /// Whether the result of the current round has yet to be acted on.
-    private final AtomicBoolean open = new AtomicBoolean();
+    private final AtomicBoolean decisionPending = new AtomicBoolean();
 
     /// Whether a new term began while a round was in flight.
-    private final AtomicBoolean again = new AtomicBoolean();
+    private final AtomicBoolean repeatRound = new AtomicBoolean();
 
     /// The last term that this member led with all earlier entries applied.
     private volatile long term;
@@ -73,7 +73,7 @@ final class VersionMonitor {
     private volatile long nextDowngradeCheckNanos;
 
     /// The membership that the last round queried.
-    private volatile @Nullable Membership asked;
+    private volatile @Nullable Membership queriedMembership;
 
     VersionMonitor(
             long memberId,
@@ -105,11 +105,11 @@ final class VersionMonitor {
             adoptLeadersVersion();
         }
         if (members.now().version() == null
-                && time.nanos() - lastNanos >= FOUNDING_NANOS
-                && open.compareAndSet(true, false)) {
+                && time.nanos() - lastNanos >= BOOTSTRAP_TIMEOUT_NANOS
+                && decisionPending.compareAndSet(true, false)) {
             decided(null);
         }
-        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(asked) && mayChange())) {
+        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(queriedMembership) && mayChange())) {
             round();
         }
     }
@@ -128,7 +128,7 @@ final class VersionMonitor {
     /// Starts a round immediately when this member becomes the leader.
     void newTerm(long newTerm) {
         term = newTerm;
-        again.set(true);
+        repeatRound.set(true);
         round();
     }
 
@@ -138,32 +138,33 @@ final class VersionMonitor {
     }
 
     private void round() {
-        if (!leads() || !asking.compareAndSet(false, true)) {
+        if (!leads() || !roundInFlight.compareAndSet(false, true)) {
             return;
         }
-        again.set(false);
+        repeatRound.set(false);
         lastNanos = time.nanos();
-        open.set(true);
-        var answers = new ArrayList<CompletableFuture<Release>>();
+        decisionPending.set(true);
+        var responses = new ArrayList<CompletableFuture<Release>>();
         var now = members.now();
-        asked = now;
+        queriedMembership = now;
         for (var member : now.members()) {
-            answers.add(release(member, now.version()));
+            responses.add(release(member, now.version()));
         }
-        var _ = CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+        var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
-                    var releases = answers.stream().map(CompletableFuture::join).toList();
+                    var releases =
+                            responses.stream().map(CompletableFuture::join).toList();
                     patchWarnings.check(releases, now.version());
                     var decision = decide(releases, ownRelease());
-                    if (open.compareAndSet(true, false)
+                    if (decisionPending.compareAndSet(true, false)
                             && Objects.equals(now.version(), members.now().version())) {
                         decided(decision);
                         endDowngradeIfComplete(releases);
                     }
                 })
                 .whenComplete((_, _) -> {
-                    asking.set(false);
-                    if (again.get()) {
+                    roundInFlight.set(false);
+                    if (repeatRound.get()) {
                         round();
                     }
                 });

@@ -52,24 +52,24 @@ public final class PeerEndpoints {
 
     /// Returns the routes for a member that may use TLS. See [VersionEndpoint#forPeers].
     public static HttpRouter router(Node node, Supplier<String> certificateRejection) {
-        var pages = new PeerEndpoints(node);
+        var endpoints = new PeerEndpoints(node);
         return new HttpRouter(Map.of(
                 "/version",
                 VersionEndpoint.forPeers(node, certificateRejection),
                 "/members",
-                pages::members,
+                endpoints::members,
                 "/members/hashkv",
-                pages::hashKv,
+                endpoints::hashKv,
                 "/members/progress",
-                pages::progress,
+                endpoints::progress,
                 PROMOTE,
-                pages::promote,
+                endpoints::promote,
                 "/downgrade/enabled",
-                pages::downgradeEnabled,
+                endpoints::downgradeEnabled,
                 "/leases",
-                pages::renew,
+                endpoints::renew,
                 "/leases/internal",
-                pages::timeToLive));
+                endpoints::timeToLive));
     }
 
     private String clusterId() {
@@ -104,7 +104,7 @@ public final class PeerEndpoints {
             reply.accept(Response.notAllowed("POST"));
             return;
         }
-        Consumer<Response> named = answer -> reply.accept(answer.with(CLUSTER_ID, clusterId()));
+        Consumer<Response> named = result -> reply.accept(result.with(CLUSTER_ID, clusterId()));
         var text = request.path().substring(PROMOTE.length());
         long id;
         try {
@@ -175,7 +175,7 @@ public final class PeerEndpoints {
         try {
             lease = LeaseKeepAliveRequest.parseFrom(request.body()).getID();
         } catch (InvalidProtocolBufferException malformed) {
-            reply.accept(unreadable());
+            reply.accept(malformedRequest());
             return;
         }
         node.renewAsPrimary(lease, new Callback<>() {
@@ -195,7 +195,7 @@ public final class PeerEndpoints {
                 reply.accept(
                         switch (why) {
                             case NOT_LEADER -> Response.error(400, "not a primary lessor");
-                            case TIMED_OUT -> behind();
+                            case TIMED_OUT -> applyTimeout();
                             default -> Response.error(400, why.text());
                         });
             }
@@ -207,15 +207,15 @@ public final class PeerEndpoints {
             reply.accept(leasesNotAllowed());
             return;
         }
-        LeaseInternalRequest asked;
+        LeaseInternalRequest parsed;
         try {
-            asked = LeaseInternalRequest.parseFrom(request.body());
+            parsed = LeaseInternalRequest.parseFrom(request.body());
         } catch (InvalidProtocolBufferException malformed) {
-            reply.accept(unreadable());
+            reply.accept(malformedRequest());
             return;
         }
         onceCaughtUp(reply, () -> {
-            var found = node.timeToLiveHere(asked.getLeaseTimeToLiveRequest());
+            var found = node.timeToLiveHere(parsed.getLeaseTimeToLiveRequest());
             if (found.getGrantedTTL() == 0) {
                 reply.accept(noSuchLease());
                 return;
@@ -235,12 +235,12 @@ public final class PeerEndpoints {
 
             @Override
             public void refused(Refusal why) {
-                reply.accept(behind());
+                reply.accept(applyTimeout());
             }
         });
     }
 
-    private static Response behind() {
+    private static Response applyTimeout() {
         return Response.error(408, "waiting for node to catch up its applied index has timed out");
     }
 
@@ -249,7 +249,7 @@ public final class PeerEndpoints {
         return Response.error(405, "Method Not Allowed");
     }
 
-    private static Response unreadable() {
+    private static Response malformedRequest() {
         return Response.error(400, "error unmarshalling request");
     }
 
@@ -273,7 +273,7 @@ public final class PeerEndpoints {
         try {
             revision = revision(request.body().toStringUtf8());
         } catch (NumberFormatException malformed) {
-            reply.accept(unreadable());
+            reply.accept(malformedRequest());
             return;
         }
         node.hashKv(revision, new Callback<>() {
@@ -296,20 +296,20 @@ public final class PeerEndpoints {
     private static long revision(String json) {
         var reader = new JsonReader(new StringReader(json));
         reader.setStrictness(Strictness.STRICT);
-        JsonElement asked;
+        JsonElement parsed;
         try {
             if (json.isBlank()) {
                 throw new NumberFormatException("unexpected end of JSON input");
             }
-            asked = JsonParser.parseReader(reader);
+            parsed = JsonParser.parseReader(reader);
             if (reader.peek() != JsonToken.END_DOCUMENT) {
                 throw new NumberFormatException("something follows");
             }
         } catch (JsonParseException | IOException malformed) {
             throw new NumberFormatException(malformed.getMessage());
         }
-        var revision = asked instanceof JsonObject object ? object.get("revision") : null;
-        if (asked.isJsonNull() || (asked.isJsonObject() && (revision == null || revision.isJsonNull()))) {
+        var revision = parsed instanceof JsonObject object ? object.get("revision") : null;
+        if (parsed.isJsonNull() || (parsed.isJsonObject() && (revision == null || revision.isJsonNull()))) {
             return 0;
         }
         if (!(revision instanceof JsonPrimitive number) || !number.isNumber()) {

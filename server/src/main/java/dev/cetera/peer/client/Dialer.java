@@ -37,7 +37,7 @@ public final class Dialer {
     private static final long HANDSHAKE_MILLIS = 10_000;
 
     /// The TCP keepalive period, as in etcd. It detects a dead host during the wait for a slow response.
-    private static final int PROBE_SECONDS = 30;
+    private static final int KEEPALIVE_SECONDS = 30;
 
     private final EventLoops eventLoops;
     private final ClientTls tls;
@@ -127,9 +127,9 @@ public final class Dialer {
         connecting.addListener(done -> {
             var channel = connecting.channel();
             if (done.isSuccess() && url.isSecure()) {
-                finish(channel, address, setup, opened);
+                completeAfterHandshake(channel, address, setup, opened);
             } else if (done.isSuccess()) {
-                hand(channel, opened);
+                completeDial(channel, opened);
             } else if (addresses.isEmpty()) {
                 opened.tryFailure(new PeerException(reason(address, done.cause()), done.cause()));
             } else {
@@ -145,7 +145,7 @@ public final class Dialer {
         if (url.isSocketFile()) {
             return bootstrap.channel(eventLoops.outgoingFileType());
         }
-        EventLoops.probing().forEach(option -> bootstrap.option(option, PROBE_SECONDS));
+        EventLoops.probing().forEach(option -> bootstrap.option(option, KEEPALIVE_SECONDS));
         return bootstrap
                 .channel(eventLoops.outgoingType())
                 .localAddress(eventLoops.source())
@@ -160,17 +160,17 @@ public final class Dialer {
                 channel.alloc(), eventLoops.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);
     }
 
-    private static void finish(
+    private static void completeAfterHandshake(
             Channel channel, SocketAddress address, Consumer<Channel> setup, Promise<Channel> opened) {
         var handler = channel.pipeline().get(SslHandler.class);
         if (handler == null) {
-            opened.tryFailure(new PeerException(shown(address) + "no TLS"));
+            opened.tryFailure(new PeerException(errorPrefix(address) + "no TLS"));
             return;
         }
         handler.handshakeFuture().addListener(done -> {
             if (done.isSuccess()) {
                 setup.accept(channel);
-                hand(channel, opened);
+                completeDial(channel, opened);
             } else {
                 opened.tryFailure(new PeerException(HandshakeErrors.of(done.cause()), done.cause()));
                 var _ = channel.close();
@@ -178,13 +178,13 @@ public final class Dialer {
         });
     }
 
-    private static void hand(Channel channel, Promise<Channel> opened) {
+    private static void completeDial(Channel channel, Promise<Channel> opened) {
         if (!opened.trySuccess(channel)) {
             var _ = channel.close();
         }
     }
 
-    private static String shown(SocketAddress address) {
+    private static String errorPrefix(SocketAddress address) {
         return address instanceof InetSocketAddress socket
                 ? "dial tcp " + NetUtil.toSocketAddressString(socket) + ": "
                 : "dial unix " + address + ": ";
@@ -192,14 +192,14 @@ public final class Dialer {
 
     static String reason(SocketAddress address, @Nullable Throwable cause) {
         if (cause instanceof ConnectTimeoutException) {
-            return shown(address) + "i/o timeout";
+            return errorPrefix(address) + "i/o timeout";
         }
         if (cause instanceof TlsException) {
-            return shown(address) + cause.getMessage();
+            return errorPrefix(address) + cause.getMessage();
         }
         var text = String.valueOf(cause == null ? null : cause.getMessage()).toLowerCase(Locale.ROOT);
         return text.contains("connection refused")
-                ? shown(address) + "connect: connection refused"
-                : shown(address) + text;
+                ? errorPrefix(address) + "connect: connection refused"
+                : errorPrefix(address) + text;
     }
 }

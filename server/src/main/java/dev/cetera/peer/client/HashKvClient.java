@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class HashKvClient implements AutoCloseable {
-    private static final int MAX_ANSWER = 64 * 1024;
+    private static final int MAX_RESPONSE = 64 * 1024;
 
     /// The maximum number of URLs whose protocol is remembered. A cluster has only a few.
     private static final int MAX_REMEMBERED = 1000;
@@ -58,7 +58,7 @@ final class HashKvClient implements AutoCloseable {
     private final PeerHttpClient http;
     private final long nanos;
     private final AddressResolver addressResolver;
-    private final Map<String, Protocol> ways = new ConcurrentHashMap<>();
+    private final Map<String, Protocol> protocols = new ConcurrentHashMap<>();
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
@@ -78,25 +78,25 @@ final class HashKvClient implements AutoCloseable {
     ///
     /// @param clusterId this member's cluster ID, or 0 if it is not known
     CompletableFuture<HashKVResponse> ask(String url, long revision, long clusterId) {
-        var first = ways.getOrDefault(url, Protocol.HTTP);
-        return by(first, url, revision, clusterId).exceptionallyCompose(thrown -> {
+        var first = protocols.getOrDefault(url, Protocol.HTTP);
+        return fetchWith(first, url, revision, clusterId).exceptionallyCompose(thrown -> {
             var failure = PeerException.of(thrown);
             if (!(failure.getCause() instanceof UnsupportedProtocolException)) {
                 return CompletableFuture.failedFuture(failure);
             }
-            return by(first.other(), url, revision, clusterId);
+            return fetchWith(first.other(), url, revision, clusterId);
         });
     }
 
-    private CompletableFuture<HashKVResponse> by(Protocol protocol, String url, long revision, long clusterId) {
-        var asked = switch (protocol) {
-            case HTTP -> byHttp(url, revision, clusterId);
-            case GRPC -> byGrpc(url, revision);
+    private CompletableFuture<HashKVResponse> fetchWith(Protocol protocol, String url, long revision, long clusterId) {
+        var pending = switch (protocol) {
+            case HTTP -> fetchOverHttp(url, revision, clusterId);
+            case GRPC -> fetchOverGrpc(url, revision);
         };
-        return asked.whenComplete((_, thrown) -> {
-            boolean answered = thrown == null || PeerException.of(thrown).refusal() != null;
-            if (answered && (ways.size() < MAX_REMEMBERED || ways.containsKey(url))) {
-                ways.put(url, protocol);
+        return pending.whenComplete((_, thrown) -> {
+            boolean responded = thrown == null || PeerException.of(thrown).refusal() != null;
+            if (responded && (protocols.size() < MAX_REMEMBERED || protocols.containsKey(url))) {
+                protocols.put(url, protocol);
             }
         });
     }
@@ -116,27 +116,27 @@ final class HashKvClient implements AutoCloseable {
 
     // HTTP
 
-    private CompletableFuture<HashKVResponse> byHttp(String url, long revision, long clusterId) {
+    private CompletableFuture<HashKVResponse> fetchOverHttp(String url, long revision, long clusterId) {
         var body = ByteString.copyFromUtf8(revision == 0 ? "{}" : "{\"revision\":" + revision + "}");
         var call = new PeerHttpClient.Call(
-                HttpMethod.GET, url, "/members/hashkv", "application/json", body, clusterId, MAX_ANSWER, nanos);
-        return http.ask(call).thenCompose(answered -> {
+                HttpMethod.GET, url, "/members/hashkv", "application/json", body, clusterId, MAX_RESPONSE, nanos);
+        return http.ask(call).thenCompose(reply -> {
             try {
-                return CompletableFuture.completedFuture(read(answered));
+                return CompletableFuture.completedFuture(read(reply));
             } catch (PeerException failure) {
                 return CompletableFuture.failedFuture(failure);
             }
         });
     }
 
-    private static HashKVResponse read(PeerHttpClient.Response answered) throws PeerException {
-        var text = answered.text();
-        switch (answered.status()) {
+    private static HashKVResponse read(PeerHttpClient.Response reply) throws PeerException {
+        var text = reply.text();
+        switch (reply.status()) {
             case 200 -> {
                 return read(text);
             }
             case 404 ->
-                throw new UnsupportedProtocolException("unknown error: " + HttpPeerClient.shown(answered)).failure();
+                throw new UnsupportedProtocolException("unknown error: " + HttpPeerClient.shown(reply)).failure();
             case 400 -> {
                 for (var why : new Refusal[] {Refusal.COMPACTED, Refusal.FUTURE_REVISION}) {
                     if (text.contains(why.text().substring("etcdserver: ".length()))) {
@@ -151,7 +151,7 @@ final class HashKvClient implements AutoCloseable {
             }
             default -> {}
         }
-        throw new PeerException("unknown error: " + HttpPeerClient.shown(answered));
+        throw new PeerException("unknown error: " + HttpPeerClient.shown(reply));
     }
 
     private static HashKVResponse read(String json) throws PeerException {
@@ -181,19 +181,20 @@ final class HashKvClient implements AutoCloseable {
 
     /// Resolves the host and tries each address. gRPC rejects host names with an underscore, which Docker Compose
     /// assigns.
-    private CompletableFuture<HashKVResponse> byGrpc(String text, long revision) {
+    private CompletableFuture<HashKVResponse> fetchOverGrpc(String text, long revision) {
         var url = PeerUrl.parse(text);
         if (url == null) {
             return CompletableFuture.failedFuture(new PeerException("parse " + text + ": invalid URL"));
         }
         if (url.isSocketFile()) {
-            return byGrpc(url, url.host(), revision);
+            return fetchOverGrpc(url, url.host(), revision);
         }
         var unknown = new PeerException("dial tcp: lookup " + url.host() + ": no such host");
         return CompletableFuture.supplyAsync(
                         () -> addresses(url.host()),
                         task -> Thread.ofVirtual().name("resolve-" + url.host()).start(task))
-                .thenCompose(hosts -> HttpPeerClient.from(hosts, 0, host -> byGrpc(url, host, revision), unknown));
+                .thenCompose(
+                        hosts -> HttpPeerClient.from(hosts, 0, host -> fetchOverGrpc(url, host, revision), unknown));
     }
 
     /// Returns the addresses of a host, or an empty list if the lookup fails.
@@ -210,8 +211,8 @@ final class HashKvClient implements AutoCloseable {
     /// Makes one call on a new channel. Channels are not reused, because checks are minutes apart.
     ///
     /// @param host replaces the URL's host
-    private CompletableFuture<HashKVResponse> byGrpc(PeerUrl url, String host, long revision) {
-        var answer = new CompletableFuture<HashKVResponse>();
+    private CompletableFuture<HashKVResponse> fetchOverGrpc(PeerUrl url, String host, long revision) {
+        var result = new CompletableFuture<HashKVResponse>();
         if (closed) {
             return CompletableFuture.failedFuture(new PeerException("the member is stopping"));
         }
@@ -222,7 +223,7 @@ final class HashKvClient implements AutoCloseable {
             return CompletableFuture.failedFuture(new PeerException(String.valueOf(failed.getMessage())));
         }
         channels.add(channel);
-        var _ = answer.whenComplete((_, _) -> {
+        var _ = result.whenComplete((_, _) -> {
             channels.remove(channel);
             channel.shutdownNow();
         });
@@ -231,20 +232,20 @@ final class HashKvClient implements AutoCloseable {
                 .hashKV(HashKVRequest.newBuilder().setRevision(revision).build(), new StreamObserver<HashKVResponse>() {
                     @Override
                     public void onNext(HashKVResponse response) {
-                        answer.complete(response);
+                        result.complete(response);
                     }
 
                     @Override
                     public void onError(Throwable thrown) {
-                        answer.completeExceptionally(failure(thrown));
+                        result.completeExceptionally(failure(thrown));
                     }
 
                     @Override
                     public void onCompleted() {
-                        answer.completeExceptionally(new PeerException("no answer"));
+                        result.completeExceptionally(new PeerException("no answer"));
                     }
                 });
-        return answer;
+        return result;
     }
 
     private ManagedChannel channel(PeerUrl url, String host) throws TlsException {
@@ -268,7 +269,7 @@ final class HashKvClient implements AutoCloseable {
         }
         return builder.eventLoopGroup(eventLoops.members())
                 .directExecutor()
-                .maxInboundMessageSize(MAX_ANSWER)
+                .maxInboundMessageSize(MAX_RESPONSE)
                 .build();
     }
 

@@ -45,13 +45,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private static final long BASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// The size limit of a small response, such as the member list.
-    private static final int SMALL_ANSWER = 1 << 20;
+    private static final int MAX_SMALL_RESPONSE = 1 << 20;
 
     /// The size limit of a response that lists a lease's keys, which can be very many.
-    private static final int BIG_ANSWER = 64 << 20;
+    private static final int MAX_LARGE_RESPONSE = 64 << 20;
 
     /// The maximum number of bytes of a peer's response that an error message quotes.
-    private static final int SHOWN = 256;
+    private static final int MAX_QUOTED_BYTES = 256;
 
     private final ClientTls tls;
     private final PeerHttpClient http;
@@ -101,7 +101,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     @Override
     public CompletableFuture<Versions> versions(Member member) {
-        return inOrder(
+        return tryPeerUrls(
                 member,
                 url -> http.ask(get(url, "/version", BASE_NANOS))
                         .whenComplete((_, failed) -> {
@@ -110,7 +110,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                                         + MemberId.text(member.id()) + " (" + reason(failed) + ")");
                             }
                         })
-                        .thenApply(answered -> versions(answered, url, member)));
+                        .thenApply(reply -> versions(reply, url, member)));
     }
 
     @Override
@@ -118,9 +118,9 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return tls.certificateRejection();
     }
 
-    private static Versions versions(PeerHttpClient.Response answered, String url, Member member) {
+    private static Versions versions(PeerHttpClient.Response reply, String url, Member member) {
         try {
-            var object = JsonParser.parseString(answered.text()).getAsJsonObject();
+            var object = JsonParser.parseString(reply.text()).getAsJsonObject();
             return new Versions(
                     text(object.get("etcdserver")),
                     text(object.get("etcdcluster")),
@@ -131,8 +131,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("certificateRejection")));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
-                    + MemberId.text(member.id()) + " (malformed version response: " + shown(answered) + ")");
-            throw failure("malformed version response: " + shown(answered));
+                    + MemberId.text(member.id()) + " (malformed version response: " + shown(reply) + ")");
+            throw failure("malformed version response: " + shown(reply));
         }
     }
 
@@ -143,17 +143,17 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// Fetches the cluster's ID and members. The message of a failure is the complete line that etcd logs.
     @Override
     public CompletableFuture<ClusterView> members(String peerUrl) {
-        return http.ask(get(peerUrl, "/members", MEMBERS_NANOS)).handle((answered, failed) -> {
+        return http.ask(get(peerUrl, "/members", MEMBERS_NANOS)).handle((reply, failed) -> {
             if (failed != null) {
                 throw failure("could not get cluster response from " + peerUrl + ": " + reason(failed));
             }
             List<Member> members;
             try {
-                members = Member.listFromJson(answered.text());
+                members = Member.listFromJson(reply.text());
             } catch (IOException malformed) {
                 throw failure("could not unmarshal cluster response: " + malformed.getMessage());
             }
-            var cluster = answered.headers().get("X-Etcd-Cluster-Id");
+            var cluster = reply.headers().get("X-Etcd-Cluster-Id");
             try {
                 return new ClusterView(Long.parseUnsignedLong(cluster == null ? "" : cluster, 16), members);
             } catch (NumberFormatException malformed) {
@@ -168,22 +168,22 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<Long> renew(Member leader, long lease) {
         var body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteString();
-        return inOrder(
+        return tryPeerUrls(
                 leader,
-                url -> http.ask(post(url, "/leases", body, SMALL_ANSWER))
-                        .thenApply(answered -> renewed(answered, lease)));
+                url -> http.ask(post(url, "/leases", body, MAX_SMALL_RESPONSE))
+                        .thenApply(reply -> parseRenewal(reply, lease)));
     }
 
-    private static long renewed(PeerHttpClient.Response answered, long lease) {
-        if (answered.status() == 404) {
+    private static long parseRenewal(PeerHttpClient.Response reply, long lease) {
+        if (reply.status() == 404) {
             return 0;
         }
-        requireLease(answered);
+        checkLeaseStatus(reply);
         LeaseKeepAliveResponse response;
         try {
-            response = LeaseKeepAliveResponse.parseFrom(answered.body());
+            response = LeaseKeepAliveResponse.parseFrom(reply.body());
         } catch (InvalidProtocolBufferException malformed) {
-            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(answered) + "\"");
+            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(reply) + "\"");
         }
         if (response.getID() != lease) {
             throw failure("lease: renew id mismatch");
@@ -197,23 +197,23 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                 .setLeaseTimeToLiveRequest(request)
                 .build()
                 .toByteString();
-        int maxAnswer = request.getKeys() ? BIG_ANSWER : SMALL_ANSWER;
-        return inOrder(
+        int maxResponse = request.getKeys() ? MAX_LARGE_RESPONSE : MAX_SMALL_RESPONSE;
+        return tryPeerUrls(
                 leader,
-                url -> http.ask(post(url, "/leases/internal", body, maxAnswer))
-                        .thenApply(answered -> left(answered, request.getID())));
+                url -> http.ask(post(url, "/leases/internal", body, maxResponse))
+                        .thenApply(reply -> parseTimeToLive(reply, request.getID())));
     }
 
-    private static LeaseTimeToLiveResponse left(PeerHttpClient.Response answered, long lease) {
-        if (answered.status() == 404) {
+    private static LeaseTimeToLiveResponse parseTimeToLive(PeerHttpClient.Response reply, long lease) {
+        if (reply.status() == 404) {
             return LeaseTimeToLiveResponse.newBuilder().setID(lease).setTTL(-1).build();
         }
-        requireLease(answered);
+        checkLeaseStatus(reply);
         LeaseTimeToLiveResponse response;
         try {
-            response = LeaseInternalResponse.parseFrom(answered.body()).getLeaseTimeToLiveResponse();
+            response = LeaseInternalResponse.parseFrom(reply.body()).getLeaseTimeToLiveResponse();
         } catch (InvalidProtocolBufferException malformed) {
-            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(answered) + "\"");
+            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(reply) + "\"");
         }
         if (response.getID() != lease) {
             throw failure("lease: renew id mismatch");
@@ -221,12 +221,12 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         return response.toBuilder().clearHeader().build();
     }
 
-    private static void requireLease(PeerHttpClient.Response answered) {
-        if (answered.status() == 408) {
+    private static void checkLeaseStatus(PeerHttpClient.Response reply) {
+        if (reply.status() == 408) {
             throw failure("waiting for node to catch up its applied index has timed out");
         }
-        if (answered.status() != 200) {
-            throw failure("lease: unknown error(" + shown(answered) + ")");
+        if (reply.status() != 200) {
+            throw failure("lease: unknown error(" + shown(reply) + ")");
         }
     }
 
@@ -235,7 +235,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         var path = "/members/promote/" + Long.toUnsignedString(learner);
         // While authentication is off, nothing has checked that the token can be a header value.
         var header = token != null && token.chars().allMatch(c -> c > ' ' && c < 0x7f) ? token : null;
-        return inOrder(
+        return tryPeerUrls(
                 leader,
                 url -> http.ask(new PeerHttpClient.Call(
                                 HttpMethod.POST,
@@ -244,13 +244,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                                 "",
                                 ByteString.EMPTY,
                                 0,
-                                SMALL_ANSWER,
+                                MAX_SMALL_RESPONSE,
                                 requestNanos,
                                 header))
-                        .thenApply(HttpPeerClient::promoted));
+                        .thenApply(HttpPeerClient::parsePromotion));
     }
 
-    private static List<Member> promoted(PeerHttpClient.Response response) {
+    private static List<Member> parsePromotion(PeerHttpClient.Response response) {
         if (response.status() == 200) {
             try {
                 return Member.listFromJson(response.text());
@@ -280,7 +280,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
         long cluster = clusterId.getAsLong();
-        return inOrder(member, url -> hashes.ask(url, revision, cluster));
+        return tryPeerUrls(member, url -> hashes.ask(url, revision, cluster));
     }
 
     /// Sets the TLS settings for client URLs, where etcd members report their progress. They are loaded at first use.
@@ -296,32 +296,32 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     // Request helpers
 
     private static PeerHttpClient.Call get(String url, String path, long nanos) {
-        return new PeerHttpClient.Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, SMALL_ANSWER, nanos);
+        return new PeerHttpClient.Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, MAX_SMALL_RESPONSE, nanos);
     }
 
-    private PeerHttpClient.Call post(String url, String path, ByteString body, int maxAnswer) {
-        return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, maxAnswer, requestNanos);
+    private PeerHttpClient.Call post(String url, String path, ByteString body, int maxResponse) {
+        return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, maxResponse, requestNanos);
     }
 
     /// Tries the member's peer URLs in order until one returns a result or a known etcd error.
-    private static <T> CompletableFuture<T> inOrder(Member member, Function<String, CompletableFuture<T>> one) {
+    private static <T> CompletableFuture<T> tryPeerUrls(Member member, Function<String, CompletableFuture<T>> attempt) {
         var last = new PeerException("member " + MemberId.text(member.id()) + " has no peer URL");
-        return from(member.peerUrls(), 0, one, last);
+        return from(member.peerUrls(), 0, attempt, last);
     }
 
     /// Tries `places`, which are URLs or hosts, in order from `index`.
     ///
     /// @param last the failure of the previous attempt, reported if no place remains
     static <T> CompletableFuture<T> from(
-            List<String> places, int index, Function<String, CompletableFuture<T>> one, PeerException last) {
+            List<String> places, int index, Function<String, CompletableFuture<T>> attempt, PeerException last) {
         if (index == places.size()) {
             return CompletableFuture.failedFuture(last);
         }
-        return one.apply(places.get(index)).exceptionallyCompose(thrown -> {
+        return attempt.apply(places.get(index)).exceptionallyCompose(thrown -> {
             var failure = PeerException.of(thrown);
             return failure.refusal() != null
                     ? CompletableFuture.failedFuture(failure)
-                    : from(places, index + 1, one, failure);
+                    : from(places, index + 1, attempt, failure);
         });
     }
 
@@ -334,9 +334,9 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     }
 
     /// Returns a response body for an error message, truncated and on one line.
-    static String shown(PeerHttpClient.Response answered) {
-        var text = answered.body()
-                .substring(0, Math.min(SHOWN, answered.body().size()))
+    static String shown(PeerHttpClient.Response reply) {
+        var text = reply.body()
+                .substring(0, Math.min(MAX_QUOTED_BYTES, reply.body().size()))
                 .toStringUtf8()
                 .strip();
         return text.replaceAll("\\p{Cntrl}", ".");

@@ -37,7 +37,7 @@ public final class AppendFrameReader implements FrameReader {
     private long term;
     private long index;
 
-    private long missing;
+    private long remainingEntries;
     private long frameBytes;
     private List<Entry> entries = new ArrayList<>();
 
@@ -68,7 +68,7 @@ public final class AppendFrameReader implements FrameReader {
             case ENTRY -> {
                 entries.add(RaftCodec.readEntry(
                         new ProtoReader("Entry", frameAccumulator.bytes(), 0, frameAccumulator.length())));
-                missing--;
+                remainingEntries--;
                 expectEntry();
             }
             case COMMIT -> {
@@ -105,12 +105,12 @@ public final class AppendFrameReader implements FrameReader {
         if (count < 0 || count > MAX_ENTRIES) {
             throw new MalformedException(Long.toUnsignedString(count) + " entries in one frame of msgappv2 stream");
         }
-        missing = count;
+        remainingEntries = count;
         expectEntry();
     }
 
     private void expectEntry() {
-        if (missing > 0) {
+        if (remainingEntries > 0) {
             expect(Expected.ENTRY_SIZE, Long.BYTES);
         } else {
             expect(Expected.COMMIT, Long.BYTES);

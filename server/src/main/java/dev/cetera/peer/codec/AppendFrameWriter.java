@@ -22,7 +22,7 @@ public final class AppendFrameWriter implements FrameWriter {
 
     @Override
     public int size(Message message) {
-        if (message instanceof Message.Append append && goesOn(append)) {
+        if (message instanceof Message.Append append && isContinuation(append)) {
             long size = 1 + 2L * Long.BYTES;
             for (var entry : append.entries()) {
                 size += Long.BYTES + MessageCodec.size(entry);
@@ -35,7 +35,7 @@ public final class AppendFrameWriter implements FrameWriter {
     /// Returns whether an append continues from the stream's position. The position has the term of the last
     /// message, not of its last entry, so the compact frame applies only once the log has reached the leader's
     /// term.
-    private boolean goesOn(Message.Append append) {
+    private boolean isContinuation(Message.Append append) {
         return append.prevIndex() == index && append.prevTerm() == term && append.term() == term;
     }
 
@@ -44,7 +44,7 @@ public final class AppendFrameWriter implements FrameWriter {
         if (!(message instanceof Message.Append append)) {
             throw new IllegalArgumentException("not an append: " + message);
         }
-        if (goesOn(append)) {
+        if (isContinuation(append)) {
             into.writeByte(ENTRIES).writeLong(append.entries().size());
             for (var entry : append.entries()) {
                 int size = MessageCodec.size(entry);

@@ -8,14 +8,14 @@ import java.util.Arrays;
 /// loop.
 public final class FrameAccumulator {
     /// The largest buffer that is kept for reuse. Larger fields are rare.
-    private static final int KEPT = 1 << 20;
+    private static final int MAX_RETAINED_BYTES = 1 << 20;
 
     private byte[] bytes = new byte[512];
     private int length;
     private int filled;
 
     public void expect(int newLength) {
-        if (bytes.length > KEPT && newLength <= KEPT) {
+        if (bytes.length > MAX_RETAINED_BYTES && newLength <= MAX_RETAINED_BYTES) {
             bytes = new byte[512];
         }
         length = newLength;

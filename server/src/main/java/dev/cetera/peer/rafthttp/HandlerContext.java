@@ -31,8 +31,8 @@ final class HandlerContext {
 
     /// Returns the transport's context, or null while the member is not running.
     @Nullable
-    PeerContext around() {
-        return transport.around();
+    PeerContext peerContext() {
+        return transport.peerContext();
     }
 
     @Nullable
@@ -50,39 +50,44 @@ final class HandlerContext {
         record Garbage() implements Check {}
     }
 
-    Check check(HttpHeaders headers, PeerContext around) {
+    Check check(HttpHeaders headers, PeerContext peerContext) {
         var server = Version.parse(headers.get(RequestFactory.SERVER_VERSION, "2.0.0"));
         var minCluster = Version.parse(headers.get(RequestFactory.MIN_CLUSTER_VERSION, "2.0.0"));
         if (server == null || minCluster == null) {
             return new Check.Garbage();
         }
         var name = headers.get(RequestFactory.SERVER_FROM, "");
-        var release = around.options().release().get();
+        var release = peerContext.options().release().get();
         var versions = ": remote[" + name + "]=" + headers.get(RequestFactory.SERVER_VERSION, "2.0.0") + ", local="
                 + release.text();
         if (!Feature.PEER_PROTOCOL.in(server)) {
-            around.log()
+            peerContext
+                    .log()
                     .merged(
                             LogLevel.ERROR,
                             "request version incompatibility (remote version is too low" + versions + ")");
             return new Check.Refused(PostResponse.INCOMPATIBLE);
         }
         if (VersionPolicy.isTooNew(minCluster.withoutPatch(), release)) {
-            around.log()
+            peerContext
+                    .log()
                     .merged(
                             LogLevel.ERROR,
                             "request version incompatibility (local version is too low" + versions + ")");
             return new Check.Refused(PostResponse.INCOMPATIBLE);
         }
-        var clusterId = Long.toHexString(around.inbound().clusterId());
+        var clusterId = Long.toHexString(peerContext.inbound().clusterId());
         var theirs = headers.get(RequestFactory.CLUSTER_ID, "");
         if (!theirs.equals(clusterId)) {
-            around.log()
+            peerContext
+                    .log()
                     .merged(
                             LogLevel.ERROR,
                             "request cluster ID mismatch (got " + theirs + " want " + clusterId + ")",
                             LogEvent.of("request cluster ID mismatch")
-                                    .withId("local-member-id", around.inbound().memberId())
+                                    .withId(
+                                            "local-member-id",
+                                            peerContext.inbound().memberId())
                                     .with("local-member-cluster-id", clusterId)
                                     .with("remote-peer-cluster-id", theirs));
             return new Check.Refused(PostResponse.OTHER_CLUSTER);
@@ -130,7 +135,7 @@ final class HandlerContext {
         postedBytes.addAndGet(-bytes);
     }
 
-    boolean takeDatabase() {
+    boolean tryAcquireDatabase() {
         if (databases.incrementAndGet() > MAX_DATABASES) {
             databases.decrementAndGet();
             return false;

@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop.
 final class MessageExchange implements Exchange {
     private final HandlerContext context;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final Responder responder;
     private final String sender;
     private @Nullable ByteBuf body;
 
-    MessageExchange(HandlerContext context, PeerContext around, Responder responder, HttpRequest request) {
+    MessageExchange(HandlerContext context, PeerContext peerContext, Responder responder, HttpRequest request) {
         this.context = context;
-        this.around = around;
+        this.peerContext = peerContext;
         this.responder = responder;
         this.sender = String.valueOf(responder.ctx().channel().remoteAddress());
-        if (HttpUtil.getContentLength(request, 0L) > around.options().postedBytes()) {
-            unreadable("http: request body too large");
+        if (HttpUtil.getContentLength(request, 0L) > peerContext.options().postedBytes()) {
+            rejectUnreadable("http: request body too large");
         } else {
             body = responder.ctx().alloc().heapBuffer();
         }
@@ -32,47 +32,49 @@ final class MessageExchange implements Exchange {
 
     @Override
     public void content(ByteBuf bytes, End end) {
-        var gathered = body;
-        if (gathered == null) {
+        var buffer = body;
+        if (buffer == null) {
             return;
         }
         int more = bytes.readableBytes();
         if (end == End.BROKEN) {
-            unreadable("malformed chunked encoding");
-        } else if (more > around.options().postedBytes() - gathered.readableBytes()) {
-            unreadable("http: request body too large");
+            rejectUnreadable("malformed chunked encoding");
+        } else if (more > peerContext.options().postedBytes() - buffer.readableBytes()) {
+            rejectUnreadable("http: request body too large");
         } else if (!context.take(more)) {
-            unreadable("too many bytes are being received concurrently");
+            rejectUnreadable("too many bytes are being received concurrently");
         } else {
-            gathered.writeBytes(bytes);
+            buffer.writeBytes(bytes);
             if (end == End.LAST) {
-                whole(gathered);
+                handleBody(buffer);
             }
         }
     }
 
-    private void unreadable(String why) {
+    private void rejectUnreadable(String why) {
         cut();
-        around.log().merged("failed to read raft message (" + why + ") from " + sender);
-        around.meters().receiveFailed(0);
+        peerContext.log().merged("failed to read raft message (" + why + ") from " + sender);
+        peerContext.meters().receiveFailed(0);
         responder.refuseAndClose(400, "error reading raft message");
     }
 
-    private void whole(ByteBuf gathered) {
-        int size = gathered.readableBytes();
+    private void handleBody(ByteBuf buffer) {
+        int size = buffer.readableBytes();
         Decoded decoded;
         try {
-            decoded = MessageCodec.decode(gathered.array(), gathered.arrayOffset() + gathered.readerIndex(), size);
+            decoded = MessageCodec.decode(buffer.array(), buffer.arrayOffset() + buffer.readerIndex(), size);
         } catch (MalformedException malformed) {
             cut();
-            around.log().merged("failed to unmarshal raft message (" + malformed.getMessage() + ")");
-            around.meters().receiveFailed(0);
+            peerContext.log().merged("failed to unmarshal raft message (" + malformed.getMessage() + ")");
+            peerContext.meters().receiveFailed(0);
             responder.refuse(400, "error unmarshaling raft message");
             return;
         }
         cut();
-        around.meters().received(decoded instanceof Decoded.RaftMessage(Message message) ? message.from() : 0, size);
-        switch (around.incoming().take(decoded)) {
+        peerContext
+                .meters()
+                .received(decoded instanceof Decoded.RaftMessage(Message message) ? message.from() : 0, size);
+        switch (peerContext.incoming().take(decoded)) {
             case TAKEN, IGNORED -> responder.noContent();
             case REFUSED, NOT_TAKEN -> responder.refuseAndClose(500, "error processing raft message");
         }

@@ -55,11 +55,11 @@ final class MessageReceiver {
                 meters.receiveFailed(install.from());
                 yield Outcome.REFUSED;
             }
-            case Decoded.RaftMessage(Message message) -> pass(message);
+            case Decoded.RaftMessage(Message message) -> deliver(message);
         };
     }
 
-    private Outcome pass(Message message) {
+    private Outcome deliver(Message message) {
         if (!accepts(message)) {
             meters.receiveFailed(message.from());
             return Outcome.REFUSED;

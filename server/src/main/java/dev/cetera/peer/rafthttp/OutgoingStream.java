@@ -40,7 +40,7 @@ final class OutgoingStream {
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final AtomicBoolean awake = new AtomicBoolean();
+    private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
     // Confined to the event loop
     private @Nullable Sink sink;
@@ -112,7 +112,7 @@ final class OutgoingStream {
     }
 
     void wake() {
-        if (queued.get() > 0 && awake.compareAndSet(false, true)) {
+        if (queued.get() > 0 && drainScheduled.compareAndSet(false, true)) {
             channel.eventLoop().execute(this::drain);
         }
     }
@@ -123,7 +123,7 @@ final class OutgoingStream {
 
     /// Writes queued messages while the channel is writable. Called again when it becomes writable.
     void drain() {
-        awake.set(false); // any later offer schedules another drain
+        drainScheduled.set(false); // any later offer schedules another drain
         var to = sink;
         if (to == null || queue.isEmpty() || !channel.isWritable()) {
             return;
@@ -133,7 +133,7 @@ final class OutgoingStream {
         long written = 0;
         int appends = 0;
         long appendBytes = 0;
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (var message = queue.poll(); message != null; message = channel.isWritable() ? queue.poll() : null) {
             queued.decrementAndGet();
             queuedBytes.addAndGet(-weight(message));
@@ -159,7 +159,7 @@ final class OutgoingStream {
         channel.flush();
         to.written(written);
         if (appends > 0) {
-            to.appendsWritten(appends, appendBytes, System.nanoTime() - began);
+            to.appendsWritten(appends, appendBytes, System.nanoTime() - startNanos);
         }
     }
 
@@ -174,9 +174,9 @@ final class OutgoingStream {
     /// Sends a link heartbeat regardless of other traffic, as in etcd. Skipped only while the channel is not writable.
     private void heartbeat() {
         if (channel.isWritable()) {
-            var sign = channel.alloc().directBuffer(64);
-            frames.heartbeat(sign);
-            write(sign);
+            var frame = channel.alloc().directBuffer(64);
+            frames.heartbeat(frame);
+            write(frame);
             channel.flush();
         }
     }

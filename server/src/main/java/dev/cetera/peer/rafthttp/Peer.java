@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /// everything after that is confined to event loops.
 final class Peer {
     private final long id;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private final PeerStatus status;
     private final UrlPicker picker;
@@ -26,29 +26,32 @@ final class Peer {
     /// Creates a peer and starts its stream readers and probers.
     ///
     /// @param loop the event loop of all outgoing connections to the peer
-    Peer(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
+    Peer(long id, List<PeerUrl> urls, PeerContext peerContext, EventLoop loop) {
         this.id = id;
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
-        around.log().info("starting peer " + shown() + "...");
+        peerContext.log().info("starting peer " + idText() + "...");
         status = new PeerStatus(
-                id, around.time(), around.log(), () -> around.meters().disconnected(id));
+                id,
+                peerContext.time(),
+                peerContext.log(),
+                () -> peerContext.meters().disconnected(id));
         picker = new UrlPicker(urls);
-        pipeline = new Pipeline(id, status, picker, around, loop);
-        appends = new StreamWriter(id, StreamType.APPEND, status, around);
-        messages = new StreamWriter(id, StreamType.MESSAGE, status, around);
-        appendReader = new StreamReader(id, StreamType.APPEND, status, picker, around, loop);
-        messageReader = new StreamReader(id, StreamType.MESSAGE, status, picker, around, loop);
-        snapshots = new SnapshotSender(id, status, picker, around, loop);
+        pipeline = new Pipeline(id, status, picker, peerContext, loop);
+        appends = new StreamWriter(id, StreamType.APPEND, status, peerContext);
+        messages = new StreamWriter(id, StreamType.MESSAGE, status, peerContext);
+        appendReader = new StreamReader(id, StreamType.APPEND, status, picker, peerContext, loop);
+        messageReader = new StreamReader(id, StreamType.MESSAGE, status, picker, peerContext, loop);
+        snapshots = new SnapshotSender(id, status, picker, peerContext, loop);
         probers = List.of(
-                new Prober(id, "ROUND_TRIPPER_SNAPSHOT", picker, around, loop),
-                new Prober(id, "ROUND_TRIPPER_RAFT_MESSAGE", picker, around, loop));
+                new Prober(id, "ROUND_TRIPPER_SNAPSHOT", picker, peerContext, loop),
+                new Prober(id, "ROUND_TRIPPER_RAFT_MESSAGE", picker, peerContext, loop));
         loop.execute(() -> {
             appendReader.start();
             messageReader.start();
             probers.forEach(Prober::start);
         });
-        around.log().info("started peer " + shown());
+        peerContext.log().info("started peer " + idText());
     }
 
     /// Queues a message on one channel, or drops it. Nothing is written until [#wake].
@@ -61,7 +64,7 @@ final class Peer {
             offerResult = messages.offer(message);
         }
         if (offerResult == StreamWriter.OfferResult.DETACHED) {
-            channel = Pipeline.SHOWN;
+            channel = Pipeline.CHANNEL_NAME;
             offerResult = pipeline.offer(message) ? StreamWriter.OfferResult.TAKEN : StreamWriter.OfferResult.FULL;
         }
         if (offerResult == StreamWriter.OfferResult.FULL) {
@@ -70,11 +73,12 @@ final class Peer {
     }
 
     private void dropped(String channel) {
-        around.inbound().unreachable(id);
-        around.meters().sendFailed(id);
+        peerContext.inbound().unreachable(id);
+        peerContext.meters().sendFailed(id);
         if (status.isActive()) {
-            around.log()
-                    .merged("dropped internal raft message to " + shown() + " since " + channel
+            peerContext
+                    .log()
+                    .merged("dropped internal raft message to " + idText() + " since " + channel
                             + "'s sending buffer is full (bad/overloaded network)");
         }
     }
@@ -119,7 +123,7 @@ final class Peer {
     }
 
     void close() {
-        around.log().info("stopping peer " + shown() + "...");
+        peerContext.log().info("stopping peer " + idText() + "...");
         appends.close();
         messages.close();
         snapshots.close();
@@ -128,11 +132,11 @@ final class Peer {
             appendReader.close();
             messageReader.close();
             probers.forEach(Prober::close);
-            around.log().info("stopped peer " + shown());
+            peerContext.log().info("stopped peer " + idText());
         });
     }
 
-    private String shown() {
+    private String idText() {
         return Long.toHexString(id);
     }
 }

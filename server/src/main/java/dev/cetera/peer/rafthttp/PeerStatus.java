@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 /// Tracks whether a peer is reachable. A success on any channel makes it active, and a failure on any channel makes it
 /// inactive. Guarded by itself.
 final class PeerStatus {
-    private final String shown;
+    private final String idText;
     private final TimeSource time;
     private final MergeLogger log;
     private final Runnable disconnected;
@@ -17,14 +17,14 @@ final class PeerStatus {
 
     PeerStatus(long id, TimeSource time, MergeLogger log, Runnable disconnected) {
         this.disconnected = disconnected;
-        this.shown = Long.toHexString(id);
+        this.idText = Long.toHexString(id);
         this.time = time;
         this.log = log;
     }
 
     synchronized void activate() {
         if (since.isEmpty()) {
-            log.info("peer " + shown + " became active");
+            log.info("peer " + idText + " became active");
             since = OptionalLong.of(time.nanos());
         }
     }
@@ -34,14 +34,14 @@ final class PeerStatus {
     /// @param source the channel, such as `stream MsgApp v2`
     /// @param action the operation that failed: dial, read, write, heartbeat or post
     synchronized void deactivate(String source, String action, String reason) {
-        var text = "failed to " + action + " " + shown + " on " + source + " (" + reason + ")";
+        var text = "failed to " + action + " " + idText + " on " + source + " (" + reason + ")";
         if (since.isEmpty()) {
             log.debug(text);
             return;
         }
         disconnected.run();
         log.error(text);
-        log.info("peer " + shown + " became inactive (message send to peer failed)");
+        log.info("peer " + idText + " became inactive (message send to peer failed)");
         since = OptionalLong.empty();
     }
 

@@ -52,13 +52,13 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
     private final Map<Long, Remote> remotes = new ConcurrentHashMap<>();
     private final HandlerContext context;
-    private volatile @Nullable PeerContext around;
+    private volatile @Nullable PeerContext peerContext;
 
     @GuardedBy("this")
-    private @Nullable Membership membersBefore;
+    private @Nullable Membership initialMembers;
 
     @GuardedBy("this")
-    private List<Member> remotesBefore = List.of();
+    private List<Member> initialRemotes = List.of();
 
     @GuardedBy("this")
     private @Nullable Future<?> summaries;
@@ -87,7 +87,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     public synchronized void start(RaftReceiver receiver) {
         var messageReceiver = new MessageReceiver(receiver, log, serverLog, meters);
         var dialer = new Dialer(eventLoops, tls, options.dialNanos(), InetAddress::getAllByName, files);
-        around = new PeerContext(receiver, options, meters, time, log, dialer, messageReceiver, files);
+        peerContext = new PeerContext(receiver, options, meters, time, log, dialer, messageReceiver, files);
         summaries = eventLoops
                 .members()
                 .next()
@@ -99,10 +99,10 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
                         1,
                         1,
                         TimeUnit.SECONDS);
-        if (membersBefore != null) {
-            members(membersBefore);
+        if (initialMembers != null) {
+            members(initialMembers);
         }
-        remotes(remotesBefore);
+        remotes(initialRemotes);
     }
 
     /// Returns the handler for a new connection on the peer port. It belongs directly after the [HttpServerCodec]
@@ -157,30 +157,30 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         } catch (IOException failed) {
             log.warning("failed to close an unsent database snapshot (" + failed + ")");
         }
-        var known = around;
-        if (known != null) {
-            known.inbound().snapshotDelivered(snapshot.message().to(), false);
+        var current = peerContext;
+        if (current != null) {
+            current.inbound().snapshotDelivered(snapshot.message().to(), false);
         }
     }
 
     @Override
     public synchronized void members(Membership now) {
-        var known = around;
-        if (known == null) {
-            membersBefore = now;
+        var current = peerContext;
+        if (current == null) {
+            initialMembers = now;
             return;
         }
         if (closed) {
             return;
         }
-        Set<Long> gone = new LinkedHashSet<>(peers.keySet());
+        Set<Long> removedIds = new LinkedHashSet<>(peers.keySet());
         for (var member : now.members()) {
-            gone.remove(member.id());
-            if (member.id() != known.inbound().memberId()) {
-                add(member, known);
+            removedIds.remove(member.id());
+            if (member.id() != current.inbound().memberId()) {
+                add(member, current);
             }
         }
-        for (long id : gone) {
+        for (long id : removedIds) {
             var peer = peers.remove(id);
             if (peer != null) {
                 peer.close();
@@ -196,12 +196,12 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     }
 
     @GuardedBy("this")
-    private void add(Member member, PeerContext known) {
-        var shown = Long.toHexString(member.id());
+    private void add(Member member, PeerContext current) {
+        var idText = Long.toHexString(member.id());
         List<PeerUrl> urls = new ArrayList<>();
         var parsed = PeerUrl.parseAll(member.peerUrls());
         if (parsed == null) {
-            log.error("peer " + shown + " has no usable peer URLs: " + member.peerUrls());
+            log.error("peer " + idText + " has no usable peer URLs: " + member.peerUrls());
         } else {
             urls.addAll(parsed);
         }
@@ -209,11 +209,11 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         if (peer == null) {
             peers.put(
                     member.id(),
-                    new Peer(member.id(), urls, known, eventLoops.members().next()));
-            log.info("added peer " + shown);
+                    new Peer(member.id(), urls, current, eventLoops.members().next()));
+            log.info("added peer " + idText);
         } else if (!peer.urls().equals(urls)) {
             peer.update(urls);
-            log.info("updated peer " + shown);
+            log.info("updated peer " + idText);
         }
         var remote = remotes.remove(member.id());
         if (remote != null) {
@@ -223,8 +223,8 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
 
     @Override
     public synchronized void remotes(List<Member> others) {
-        if (around == null) {
-            remotesBefore = List.copyOf(others);
+        if (peerContext == null) {
+            initialRemotes = List.copyOf(others);
             return;
         }
         for (var other : others) {
@@ -239,13 +239,13 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
 
     /// Adds a remote from a request's headers or a fetched member list. Does nothing if the ID is already a peer.
     synchronized void addRemote(long id, List<String> peerUrls) {
-        var known = around;
-        if (known == null || closed || id == 0 || id == known.inbound().memberId()) {
+        var current = peerContext;
+        if (current == null || closed || id == 0 || id == current.inbound().memberId()) {
             return;
         }
         if (peers.containsKey(id)
                 || remotes.containsKey(id)
-                || known.inbound().membership().isRemoved(id)) {
+                || current.inbound().membership().isRemoved(id)) {
             return;
         }
         var urls = PeerUrl.parseAll(peerUrls);
@@ -254,7 +254,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         } else if (remotes.size() == MAX_REMOTES) {
             log.merged("rejected a new remote: the limit is " + MAX_REMOTES);
         } else {
-            remotes.put(id, new Remote(id, urls, known, eventLoops.members().next()));
+            remotes.put(id, new Remote(id, urls, current, eventLoops.members().next()));
         }
     }
 
@@ -277,8 +277,8 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
 
     /// Returns the shared context, or null before [#start] and after [#close].
     @Nullable
-    PeerContext around() {
-        return around;
+    PeerContext peerContext() {
+        return peerContext;
     }
 
     /// Closes all connections. Later requests are rejected.
@@ -286,7 +286,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     public void close() {
         synchronized (this) {
             closed = true;
-            around = null;
+            peerContext = null;
             if (summaries != null) {
                 summaries.cancel(false);
             }

@@ -13,19 +13,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// [#offer] and [#wake] are thread-safe; the rest is confined to the event loop.
 final class Pipeline {
-    static final String SHOWN = "pipeline";
+    static final String CHANNEL_NAME = "pipeline";
 
     private static final int IN_FLIGHT = 4;
     private static final int QUEUE = 64;
 
     /// The request timeout, as a multiple of the idle timeout. It is longer because a member without a leader
     /// delays its response to a forwarded proposal.
-    private static final int ANSWER_SILENCES = 2;
+    private static final int RESPONSE_TIMEOUT_FACTOR = 2;
 
     private final long peer;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
@@ -34,14 +34,14 @@ final class Pipeline {
     private final PeerHttpClient http;
     private int inFlight;
 
-    Pipeline(long peer, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
+    Pipeline(long peer, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
         this.peer = peer;
         this.status = status;
         this.picker = picker;
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
-        this.http = around.newHttpClient(loop);
-        around.log().info("started HTTP pipelining with peer " + Long.toHexString(peer));
+        this.http = peerContext.newHttpClient(loop);
+        peerContext.log().info("started HTTP pipelining with peer " + Long.toHexString(peer));
     }
 
     /// Queues a message, and returns false if the queue is full. Nothing is sent until [#wake].
@@ -78,22 +78,24 @@ final class Pipeline {
             return;
         }
         byte[] body = MessageCodec.encode(message);
-        long timeout = ANSWER_SILENCES * around.options().silenceNanos();
-        long began = around.time().nanos();
+        long timeout = RESPONSE_TIMEOUT_FACTOR * peerContext.options().silenceNanos();
+        long startNanos = peerContext.time().nanos();
         inFlight++;
-        http.sendOnce(url, around.requests().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
+        http.sendOnce(url, peerContext.requests().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
             inFlight--;
             var failure = switch (outcome) {
                 case PeerHttpClient.Failure(String why) -> why;
                 case PeerHttpClient.Response response ->
-                    PostResponse.failure(response, url, RequestFactory.POST_PATH, peer, around);
+                    PostResponse.failure(response, url, RequestFactory.POST_PATH, peer, peerContext);
             };
             if (failure == null) {
                 status.activate();
-                around.meters().sent(peer, body.length);
+                peerContext.meters().sent(peer, body.length);
                 if (message instanceof Message.Append) {
-                    around.meters()
-                            .appendsSent(peer, 1, body.length, around.time().nanos() - began);
+                    peerContext
+                            .meters()
+                            .appendsSent(
+                                    peer, 1, body.length, peerContext.time().nanos() - startNanos);
                 }
             } else {
                 picker.unreachable(url);
@@ -104,11 +106,11 @@ final class Pipeline {
     }
 
     private void failed(String why) {
-        status.deactivate(SHOWN, "write", why);
-        around.meters().sendFailed(peer);
-        around.inbound().unreachable(peer);
+        status.deactivate(CHANNEL_NAME, "write", why);
+        peerContext.meters().sendFailed(peer);
+        peerContext.inbound().unreachable(peer);
         if (why.equals(PostResponse.REMOVED)) {
-            around.inbound().removed();
+            peerContext.inbound().removed();
         }
     }
 
@@ -117,6 +119,6 @@ final class Pipeline {
         queue.clear();
         queued.set(QUEUE); // makes every later offer fail
         http.close();
-        around.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peer));
+        peerContext.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peer));
     }
 }

@@ -17,15 +17,20 @@ final class PostResponse {
 
     /// Returns why a post failed, or null if it was delivered.
     static @Nullable String failure(
-            PeerHttpClient.Response answer, PeerUrl url, String path, long to, PeerContext around) {
-        return switch (answer.status()) {
+            PeerHttpClient.Response response, PeerUrl url, String path, long to, PeerContext peerContext) {
+        return switch (response.status()) {
             case 204 -> null;
             case 403 -> REMOVED;
             case 412 ->
-                precondition(answer.text(), answer.headers().get(RequestFactory.CLUSTER_ID, ""), to, around, "remote");
+                precondition(
+                        response.text(),
+                        response.headers().get(RequestFactory.CLUSTER_ID, ""),
+                        to,
+                        peerContext,
+                        "remote");
             default ->
                 "unexpected http status "
-                        + HttpResponseStatus.valueOf(answer.status()).reasonPhrase() + " while posting to \"" + url
+                        + HttpResponseStatus.valueOf(response.status()).reasonPhrase() + " while posting to \"" + url
                         + path + "\"";
         };
     }
@@ -33,29 +38,31 @@ final class PostResponse {
     /// Logs a 412 response and returns its error text.
     ///
     /// @param role the log's term for the other member: `remote` for posts, `peer` for streams
-    static String precondition(String body, String clusterId, long to, PeerContext around, String role) {
+    static String precondition(String body, String clusterId, long to, PeerContext peerContext, String role) {
         var text = line(body);
         switch (text) {
             case INCOMPATIBLE ->
-                around.log()
+                peerContext
+                        .log()
                         .error("request sent was ignored by peer " + Long.toHexString(to)
                                 + " (server version incompatible)");
             case OTHER_CLUSTER ->
-                around.log()
+                peerContext
+                        .log()
                         .error(
                                 "request sent was ignored (cluster ID mismatch: " + role + "[" + Long.toHexString(to)
                                         + "]="
                                         + clusterId + ", local="
-                                        + Long.toHexString(around.inbound().clusterId()) + ")",
+                                        + Long.toHexString(peerContext.inbound().clusterId()) + ")",
                                 LogEvent.of("request sent was ignored by remote peer due to cluster ID mismatch")
                                         .withId("remote-peer-id", to)
                                         .with("remote-peer-cluster-id", clusterId)
                                         .withId(
                                                 "local-member-id",
-                                                around.inbound().memberId())
+                                                peerContext.inbound().memberId())
                                         .withId(
                                                 "local-member-cluster-id",
-                                                around.inbound().clusterId())
+                                                peerContext.inbound().clusterId())
                                         .with("error", OTHER_CLUSTER));
             default -> {
                 return "unhandled error \"" + body.replace("\n", "\\n") + "\" when precondition failed";

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// unreachable peer. Nothing else depends on the result. Confined to its event loop.
 final class Prober {
     private static final long MAX_CLOCK_DIFFERENCE = TimeUnit.SECONDS.toNanos(1);
-    private static final long LOOK_WHEN_WELL = TimeUnit.SECONDS.toNanos(30);
-    private static final long LOOK_WHEN_NOT = TimeUnit.SECONDS.toNanos(5);
+    private static final long HEALTHY_REPORT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long UNHEALTHY_REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// The inverse weight of a new sample in the moving average of the round-trip time.
     private static final int SMOOTHING = 8;
@@ -26,12 +26,12 @@ final class Prober {
     private final long peer;
     private final String name;
     private final UrlPicker picker;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private final PeerHttpClient http;
     private @Nullable Future<?> probes;
-    private @Nullable Future<?> looks;
-    private boolean asking;
+    private @Nullable Future<?> reports;
+    private boolean inFlight;
 
     private boolean healthy;
     private String failure = "<nil>";
@@ -41,19 +41,19 @@ final class Prober {
     /// Creates a prober that is not yet started.
     ///
     /// @param name the prober's name in etcd's log messages
-    Prober(long peer, String name, UrlPicker picker, PeerContext around, EventLoop loop) {
+    Prober(long peer, String name, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
         this.peer = peer;
         this.name = name;
         this.picker = new UrlPicker(picker.urls());
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
-        this.http = around.newHttpClient(loop);
+        this.http = peerContext.newHttpClient(loop);
     }
 
     void start() {
-        long every = around.options().probeNanos();
+        long every = peerContext.options().probeNanos();
         probes = loop.scheduleAtFixedRate(this::probe, every, every, TimeUnit.NANOSECONDS);
-        looks = loop.schedule(this::look, LOOK_WHEN_NOT, TimeUnit.NANOSECONDS);
+        reports = loop.schedule(this::report, UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);
     }
 
     void update(UrlPicker newUrls) {
@@ -62,23 +62,24 @@ final class Prober {
 
     private void probe() {
         var url = picker.pick();
-        if (url == null || asking) {
+        if (url == null || inFlight) {
             return;
         }
-        asking = true;
-        long start = around.time().nanos();
-        http.sendOnce(url, around.requests().probe(url), around.options().silenceNanos(), outcome -> {
-            asking = false;
-            failure = switch (outcome) {
-                case PeerHttpClient.Failure(String why) -> why;
-                case PeerHttpClient.Response response ->
-                    read(response, around.time().nanos() - start);
-            };
-            healthy = failure.equals("<nil>");
-            if (!healthy) {
-                picker.unreachable(url);
-            }
-        });
+        inFlight = true;
+        long start = peerContext.time().nanos();
+        http.sendOnce(
+                url, peerContext.requests().probe(url), peerContext.options().silenceNanos(), outcome -> {
+                    inFlight = false;
+                    failure = switch (outcome) {
+                        case PeerHttpClient.Failure(String why) -> why;
+                        case PeerHttpClient.Response response ->
+                            read(response, peerContext.time().nanos() - start);
+                    };
+                    healthy = failure.equals("<nil>");
+                    if (!healthy) {
+                        picker.unreachable(url);
+                    }
+                });
     }
 
     /// Processes a probe response. Returns the error text, or `<nil>` on success, which is how Go prints a nil error.
@@ -91,7 +92,7 @@ final class Prober {
             if (!health.has("OK") || !health.has("Now") || !health.get("OK").getAsBoolean()) {
                 return "not OK";
             }
-            note(OffsetDateTime.parse(health.get("Now").getAsString()).toInstant(), tookNanos);
+            recordSample(OffsetDateTime.parse(health.get("Now").getAsString()).toInstant(), tookNanos);
             return "<nil>";
         } catch (JsonParseException
                 | IllegalStateException
@@ -102,39 +103,42 @@ final class Prober {
         }
     }
 
-    private void note(Instant theirs, long tookNanos) {
+    private void recordSample(Instant theirs, long tookNanos) {
         roundTripNanos += (tookNanos - roundTripNanos) / (roundTripNanos == 0 ? 1 : SMOOTHING);
-        long ours = around.time().unixNanos();
+        long ours = peerContext.time().unixNanos();
         var now = Instant.ofEpochSecond(ours / 1_000_000_000, ours % 1_000_000_000);
         clockDifferenceNanos = Duration.between(theirs, now).toNanos() - roundTripNanos / 2;
     }
 
-    private void look() {
-        var shown = Long.toHexString(peer);
+    private void report() {
+        var idText = Long.toHexString(peer);
         if (!healthy) {
-            around.log()
-                    .warning("health check for peer " + shown + " could not connect: " + failure + " (prober \"" + name
+            peerContext
+                    .log()
+                    .warning("health check for peer " + idText + " could not connect: " + failure + " (prober \"" + name
                             + "\")");
         }
         if (clockDifferenceNanos > MAX_CLOCK_DIFFERENCE) {
-            around.log()
-                    .warning("the clock difference against peer " + shown + " is too high ["
+            peerContext
+                    .log()
+                    .warning("the clock difference against peer " + idText + " is too high ["
                             + GoDuration.text(clockDifferenceNanos) + " > " + GoDuration.text(MAX_CLOCK_DIFFERENCE)
                             + "] (prober \"" + name + "\")");
         }
         if (healthy) {
             // As in etcd, the histogram gets the average, so that its alert does not fire for single slow probes.
-            around.meters().roundTrip(peer, roundTripNanos);
+            peerContext.meters().roundTrip(peer, roundTripNanos);
         }
-        looks = loop.schedule(this::look, healthy ? LOOK_WHEN_WELL : LOOK_WHEN_NOT, TimeUnit.NANOSECONDS);
+        reports = loop.schedule(
+                this::report, healthy ? HEALTHY_REPORT_NANOS : UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);
     }
 
     void close() {
         if (probes != null) {
             probes.cancel(false);
         }
-        if (looks != null) {
-            looks.cancel(false);
+        if (reports != null) {
+            reports.cancel(false);
         }
         http.close();
     }

@@ -37,7 +37,7 @@ final class RaftHandler extends ChannelDuplexHandler {
     private int passed;
 
     /// The number of bytes of the current outbound message that the socket had accepted at the last check.
-    private long taken;
+    private long lastWriteProgress;
 
     RaftHandler(HandlerContext context, long silenceNanos) {
         this.context = context;
@@ -71,22 +71,22 @@ final class RaftHandler extends ChannelDuplexHandler {
     }
 
     private void content(HttpContent content) {
-        var to = exchange;
-        var of = responder;
-        if (to == null || of == null) {
+        var currentExchange = exchange;
+        var currentResponder = responder;
+        if (currentExchange == null || currentResponder == null) {
             return;
         }
         boolean broken = content.decoderResult().isFailure();
         boolean last = content instanceof LastHttpContent;
-        if (of.isAnswered()) {
-            of.discard(content.content());
+        if (currentResponder.hasResponded()) {
+            currentResponder.discard(content.content());
         } else if (broken) {
-            to.content(content.content(), Exchange.End.BROKEN);
+            currentExchange.content(content.content(), Exchange.End.BROKEN);
         } else {
-            to.content(content.content(), last ? Exchange.End.LAST : Exchange.End.MORE);
+            currentExchange.content(content.content(), last ? Exchange.End.LAST : Exchange.End.MORE);
         }
         if (last) {
-            of.requestEnded();
+            currentResponder.requestEnded();
         }
     }
 
@@ -102,9 +102,9 @@ final class RaftHandler extends ChannelDuplexHandler {
         } else if (passed > 0 || exchange != null) {
             var _ = ctx.close(); // members never pipeline requests
         } else {
-            var of = new Responder(ctx, request, () -> exchange = null);
-            responder = of;
-            exchange = new RequestDispatcher(context, of).begin(request, path);
+            var currentResponder = new Responder(ctx, request, () -> exchange = null);
+            responder = currentResponder;
+            exchange = new RequestDispatcher(context, currentResponder).begin(request, path);
         }
     }
 
@@ -129,12 +129,12 @@ final class RaftHandler extends ChannelDuplexHandler {
         }
         boolean between = passed == 0 && (exchange == null || responder == null || !responder.isRequestEnded());
         boolean waiting = ctx.channel().config().isAutoRead() && (passing || between);
-        boolean silent = switch (idle.state()) {
+        boolean timedOut = switch (idle.state()) {
             case WRITER_IDLE -> isStuck(ctx.channel(), idle);
             case READER_IDLE -> waiting;
             case ALL_IDLE -> false;
         };
-        if (silent) {
+        if (timedOut) {
             var _ = ctx.close();
         }
     }
@@ -146,9 +146,9 @@ final class RaftHandler extends ChannelDuplexHandler {
         if (buffer == null || buffer.totalPendingWriteBytes() == 0) {
             return false;
         }
-        long before = idle.isFirst() ? 0 : taken; // first event since a write completed
-        taken = buffer.currentProgress();
-        return taken == before;
+        long before = idle.isFirst() ? 0 : lastWriteProgress; // first event since a write completed
+        lastWriteProgress = buffer.currentProgress();
+        return lastWriteProgress == before;
     }
 
     @Override
@@ -161,10 +161,10 @@ final class RaftHandler extends ChannelDuplexHandler {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        var cut = exchange;
+        var aborted = exchange;
         exchange = null;
-        if (cut != null) {
-            cut.cut();
+        if (aborted != null) {
+            aborted.cut();
         }
         ctx.fireChannelInactive();
     }

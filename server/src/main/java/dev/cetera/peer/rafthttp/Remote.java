@@ -11,19 +11,22 @@ import java.util.List;
 final class Remote {
     private final long id;
     private final List<PeerUrl> urls;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private final PeerStatus status;
     private final Pipeline pipeline;
 
-    Remote(long id, List<PeerUrl> urls, PeerContext around, EventLoop loop) {
+    Remote(long id, List<PeerUrl> urls, PeerContext peerContext, EventLoop loop) {
         this.id = id;
         this.urls = List.copyOf(urls);
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
         status = new PeerStatus(
-                id, around.time(), around.log(), () -> around.meters().disconnected(id));
-        pipeline = new Pipeline(id, status, new UrlPicker(urls), around, loop);
+                id,
+                peerContext.time(),
+                peerContext.log(),
+                () -> peerContext.meters().disconnected(id));
+        pipeline = new Pipeline(id, status, new UrlPicker(urls), peerContext, loop);
     }
 
     Member member() {
@@ -33,9 +36,10 @@ final class Remote {
     /// Queues a message or drops it. Nothing is written until [#wake].
     void send(Message message) {
         if (!pipeline.offer(message)) {
-            around.meters().sendFailed(id);
+            peerContext.meters().sendFailed(id);
             if (status.isActive()) {
-                around.log()
+                peerContext
+                        .log()
                         .merged("dropped internal raft message to " + Long.toHexString(id)
                                 + " since sending buffer is full (bad/overloaded network)");
             }

@@ -21,52 +21,52 @@ final class RequestDispatcher {
     }
 
     Exchange begin(HttpRequest request, String path) {
-        var around = context.around();
-        if (around == null) {
+        var peerContext = context.peerContext();
+        if (peerContext == null) {
             return responder.refuse(503, "the member is not serving");
         }
         return switch (path) {
-            case RequestFactory.PROBING_PATH -> probing(around);
-            case RequestFactory.POST_PATH, RequestFactory.SNAPSHOT_PATH -> post(request, path, around);
-            default -> stream(request, path, around);
+            case RequestFactory.PROBING_PATH -> probing(peerContext);
+            case RequestFactory.POST_PATH, RequestFactory.SNAPSHOT_PATH -> post(request, path, peerContext);
+            default -> stream(request, path, peerContext);
         };
     }
 
-    private Exchange probing(PeerContext around) {
-        long nanos = around.time().unixNanos();
+    private Exchange probing(PeerContext peerContext) {
+        long nanos = peerContext.time().unixNanos();
         var now = Instant.ofEpochSecond(nanos / 1_000_000_000, nanos % 1_000_000_000);
         return responder.json("{\"OK\":true,\"Now\":\"" + DateTimeFormatter.ISO_INSTANT.format(now) + "\"}\n");
     }
 
-    private Exchange post(HttpRequest request, String path, PeerContext around) {
+    private Exchange post(HttpRequest request, String path, PeerContext peerContext) {
         if (!request.method().equals(HttpMethod.POST)) {
             return responder.refuse(405, "Method Not Allowed", "POST");
         }
-        responder.sayCluster(around.inbound().clusterId());
-        switch (context.check(request.headers(), around)) {
+        responder.setClusterId(peerContext.inbound().clusterId());
+        switch (context.check(request.headers(), peerContext)) {
             case Check.Garbage _ -> {
-                return hangUp();
+                return closeConnection();
             }
             case Check.Refused(String why) -> {
                 return responder.refuse(412, why);
             }
             case Check.Passed _ -> context.addRemote(request.headers());
         }
-        responder.invite();
+        responder.sendContinue();
         return path.equals(RequestFactory.POST_PATH)
-                ? new MessageExchange(context, around, responder, request)
-                : new SnapshotExchange(context, around, responder);
+                ? new MessageExchange(context, peerContext, responder, request)
+                : new SnapshotExchange(context, peerContext, responder);
     }
 
-    private Exchange stream(HttpRequest request, String path, PeerContext around) {
+    private Exchange stream(HttpRequest request, String path, PeerContext peerContext) {
         if (!request.method().equals(HttpMethod.GET)) {
             return responder.refuse(405, "Method Not Allowed", "GET");
         }
-        responder.sayVersion(around.options().release().get());
-        responder.sayCluster(around.inbound().clusterId());
-        switch (context.check(request.headers(), around)) {
+        responder.setServerVersion(peerContext.options().release().get());
+        responder.setClusterId(peerContext.inbound().clusterId());
+        switch (context.check(request.headers(), peerContext)) {
             case Check.Garbage _ -> {
-                return hangUp();
+                return closeConnection();
             }
             case Check.Refused(String why) -> {
                 return responder.refuse(412, why);
@@ -82,34 +82,36 @@ final class RequestDispatcher {
                 return responder.refuse(404, "invalid path");
             }
         }
-        return attach(request, kind, path.substring(last + 1), around);
+        return attach(request, kind, path.substring(last + 1), peerContext);
     }
 
-    private Exchange attach(HttpRequest request, StreamType kind, String name, PeerContext around) {
+    private Exchange attach(HttpRequest request, StreamType kind, String name, PeerContext peerContext) {
         var from = HandlerContext.id(name);
         if (from == null) {
-            around.log().merged(LogLevel.ERROR, "failed to parse from " + name + " into ID");
+            peerContext.log().merged(LogLevel.ERROR, "failed to parse from " + name + " into ID");
             return responder.refuse(404, "invalid from");
         }
-        var shown = Long.toHexString(from);
-        if (around.inbound().membership().isRemoved(from)) {
-            around.log().merged("rejected the stream from peer " + shown + " since it was removed");
+        var idText = Long.toHexString(from);
+        if (peerContext.inbound().membership().isRemoved(from)) {
+            peerContext.log().merged("rejected the stream from peer " + idText + " since it was removed");
             return responder.refuse(410, "removed member");
         }
         var peer = context.peer(from);
         if (peer == null) {
             context.addRemote(from, request.headers());
-            around.log()
+            peerContext
+                    .log()
                     .merged(
                             LogLevel.ERROR,
-                            "failed to find member " + shown + " in cluster "
-                                    + Long.toHexString(around.inbound().clusterId()));
+                            "failed to find member " + idText + " in cluster "
+                                    + Long.toHexString(peerContext.inbound().clusterId()));
             return responder.refuse(404, "error sender not found");
         }
-        var wanted = Long.toHexString(around.inbound().memberId());
+        var wanted = Long.toHexString(peerContext.inbound().memberId());
         var to = request.headers().get(RequestFactory.RAFT_TO, "");
         if (!to.equals(wanted)) {
-            around.log()
+            peerContext
+                    .log()
                     .merged(
                             LogLevel.ERROR,
                             "streaming request ignored (ID mismatch got " + to + " want " + wanted + ")",
@@ -119,13 +121,13 @@ final class RequestDispatcher {
             return responder.refuse(412, "to field mismatch");
         }
         responder.streamHead();
-        var attachment = new Attachment(responder, peer, kind, around);
+        var attachment = new Attachment(responder, peer, kind, peerContext);
         responder.ctx().flush(); // flush after attaching, so the stream is usable once the peer sees the response
         return attachment;
     }
 
     /// Closes the connection without a response, like etcd, whose handler panics on a malformed version header.
-    private Exchange hangUp() {
+    private Exchange closeConnection() {
         var _ = responder.ctx().close();
         return (_, _) -> {};
     }
@@ -134,8 +136,8 @@ final class RequestDispatcher {
     private static final class Attachment implements Exchange {
         private final OutgoingStream stream;
 
-        Attachment(Responder responder, Peer peer, StreamType kind, PeerContext around) {
-            var options = around.options();
+        Attachment(Responder responder, Peer peer, StreamType kind, PeerContext peerContext) {
+            var options = peerContext.options();
             stream = new OutgoingStream(
                     responder.ctx().channel(), kind, options.queuedBytes(), options.peerSilenceNanos() / 3);
             peer.attach(kind, stream);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes the response to one request and tracks when both are complete. Confined to the connection's event loop.
 final class Responder {
     /// The maximum number of body bytes to discard before the connection is closed.
-    private static final int MAX_UNWANTED = 1 << 20;
+    private static final int MAX_DISCARDED_BYTES = 1 << 20;
 
     private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
@@ -36,23 +36,23 @@ final class Responder {
     private final ChannelHandlerContext ctx;
     private final HttpMethod method;
     private final boolean continueExpected;
-    private final Runnable over;
+    private final Runnable onComplete;
     private boolean keepAlive;
     private boolean requestEnded;
-    private boolean answered;
-    private int unwanted;
+    private boolean responded;
+    private int discardedBytes;
     private @Nullable String clusterId;
     private @Nullable Version release;
 
     /// Creates a responder for one request.
     ///
-    /// @param over called once both the request and the response are complete
-    Responder(ChannelHandlerContext ctx, HttpRequest request, Runnable over) {
+    /// @param onComplete called once both the request and the response are complete
+    Responder(ChannelHandlerContext ctx, HttpRequest request, Runnable onComplete) {
         this.ctx = ctx;
         this.method = request.method();
         this.continueExpected = HttpUtil.is100ContinueExpected(request);
         this.keepAlive = HttpUtil.isKeepAlive(request);
-        this.over = over;
+        this.onComplete = onComplete;
     }
 
     ChannelHandlerContext ctx() {
@@ -60,40 +60,40 @@ final class Responder {
     }
 
     /// Adds the cluster ID header to subsequent responses.
-    void sayCluster(long id) {
+    void setClusterId(long id) {
         clusterId = Long.toHexString(id);
     }
 
     /// Adds the server version header to subsequent responses.
-    void sayVersion(Version presented) {
+    void setServerVersion(Version presented) {
         release = presented;
     }
 
     void requestEnded() {
         requestEnded = true;
-        leaveIfOver();
+        completeIfDone();
     }
 
     boolean isRequestEnded() {
         return requestEnded;
     }
 
-    boolean isAnswered() {
-        return answered;
+    boolean hasResponded() {
+        return responded;
     }
 
     /// Discards body bytes that arrive after the response. They must be read, because closing a socket with unread
     /// bytes resets the connection and can lose the response.
     void discard(ByteBuf bytes) {
-        unwanted += bytes.readableBytes();
-        if (unwanted > MAX_UNWANTED) {
+        discardedBytes += bytes.readableBytes();
+        if (discardedBytes > MAX_DISCARDED_BYTES) {
             var _ = ctx.close();
         }
     }
 
-    private void leaveIfOver() {
-        if (requestEnded && answered) {
-            over.run();
+    private void completeIfDone() {
+        if (requestEnded && responded) {
+            onComplete.run();
             if (!keepAlive) {
                 ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
             }
@@ -101,11 +101,11 @@ final class Responder {
     }
 
     /// Sends `100 Continue` if the client expects it.
-    void invite() {
+    void sendContinue() {
         if (continueExpected) {
-            var go = new DefaultFullHttpResponse(
+            var response = new DefaultFullHttpResponse(
                     HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER);
-            var _ = ctx.writeAndFlush(go);
+            var _ = ctx.writeAndFlush(response);
         }
     }
 
@@ -168,17 +168,17 @@ final class Responder {
     }
 
     private Exchange send(DefaultFullHttpResponse response) {
-        if (answered) {
+        if (responded) {
             response.release();
             return NOTHING;
         }
-        answered = true;
+        responded = true;
         headers(response.headers());
         if (!keepAlive) {
             response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         }
         var _ = ctx.writeAndFlush(response);
-        leaveIfOver();
+        completeIfDone();
         return NOTHING;
     }
 }

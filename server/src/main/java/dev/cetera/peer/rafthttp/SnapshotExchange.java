@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the connection's event loop, except [#receive], which runs on that thread.
 final class SnapshotExchange implements Exchange {
     /// The high watermark of bytes queued for the disk, above which reading pauses until the low watermark.
-    private static final int MANY_WAITING = 1 << 20;
+    private static final int HIGH_WATERMARK = 1 << 20;
 
-    private static final int FEW_WAITING = MANY_WAITING / 4;
+    private static final int LOW_WATERMARK = HIGH_WATERMARK / 4;
 
     private final HandlerContext context;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final Responder responder;
     private final Channel channel;
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicInteger queuedBytes = new AtomicInteger();
     private final long startNanos;
     private MessageFrameReader frames = new MessageFrameReader();
     /// The bytes reserved from the limit on posted messages. The message is held while its database is received.
-    private int taken;
+    private int reservedBytes;
 
     private boolean receiving;
     private boolean ended;
@@ -51,12 +51,12 @@ final class SnapshotExchange implements Exchange {
         record Aborted() implements Part {}
     }
 
-    SnapshotExchange(HandlerContext context, PeerContext around, Responder responder) {
+    SnapshotExchange(HandlerContext context, PeerContext peerContext, Responder responder) {
         this.context = context;
-        this.around = around;
+        this.peerContext = peerContext;
         this.responder = responder;
         this.channel = responder.ctx().channel();
-        this.startNanos = around.time().nanos();
+        this.startNanos = peerContext.time().nanos();
     }
 
     @Override
@@ -68,7 +68,7 @@ final class SnapshotExchange implements Exchange {
             readMessage(bytes);
         }
         if (receiving && bytes.isReadable()) {
-            if (waiting.addAndGet(bytes.readableBytes()) > MANY_WAITING) {
+            if (queuedBytes.addAndGet(bytes.readableBytes()) > HIGH_WATERMARK) {
                 channel.config().setAutoRead(false);
             }
             parts.add(new Part.Bytes(bytes.retain()));
@@ -92,18 +92,18 @@ final class SnapshotExchange implements Exchange {
             refuse(400, "failed to decode raft message (too many bytes are being received concurrently)");
             return;
         }
-        taken += more;
+        reservedBytes += more;
         try {
             var decoded = frames.next(bytes);
             if (decoded == null) {
                 return;
             }
             if (!(decoded instanceof Decoded.RaftMessage(Message.InstallSnapshot install))) {
-                around.log().merged("unexpected raft message type on snapshot path");
+                peerContext.log().merged("unexpected raft message type on snapshot path");
                 refuse(400, "wrong raft message type");
-            } else if (!around.incoming().accepts(install)) {
+            } else if (!peerContext.incoming().accepts(install)) {
                 refuse(500, "failed to process raft message (addressed to another member)");
-            } else if (!context.takeDatabase()) {
+            } else if (!context.tryAcquireDatabase()) {
                 refuse(500, "failed to save KV snapshot (too many concurrent snapshots)");
             } else {
                 begin(install);
@@ -115,24 +115,24 @@ final class SnapshotExchange implements Exchange {
 
     private void refuse(int status, String line) {
         ended = true;
-        forget();
-        around.log().merged(line);
-        around.meters().receiveFailed(0);
+        releaseMessage();
+        peerContext.log().merged(line);
+        peerContext.meters().receiveFailed(0);
         responder.refuse(status, line);
     }
 
     /// Releases the partly received message now, because the rest of the request may be slow to arrive.
-    private void forget() {
+    private void releaseMessage() {
         frames = new MessageFrameReader();
-        context.release(taken);
+        context.release(reservedBytes);
     }
 
     private void begin(Message.InstallSnapshot install) {
         receiving = true;
         int size = frames.messageLength();
-        around.meters().received(install.from(), size);
+        peerContext.meters().received(install.from(), size);
         try {
-            around.files().execute(() -> receive(install, size));
+            peerContext.files().execute(() -> receive(install, size));
         } catch (RejectedExecutionException stopping) {
             receiving = false;
             context.releaseDatabase();
@@ -149,25 +149,25 @@ final class SnapshotExchange implements Exchange {
         if (receiving) {
             parts.add(new Part.Aborted());
         } else {
-            forget();
+            releaseMessage();
         }
     }
 
     // Writing thread
 
     private void receive(Message.InstallSnapshot install, int messageSize) {
-        var shown = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
+        var description = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
                 + ", raft message size: " + GoHumanize.bytes(messageSize);
-        around.log().info("receiving database snapshot [" + shown + "]");
-        around.meters().snapshotReceiving(install.from());
+        peerContext.log().info("receiving database snapshot [" + description + "]");
+        peerContext.meters().snapshotReceiving(install.from());
         @Nullable String failure = null;
-        boolean cut = false;
+        boolean aborted = false;
         long bytes = 0;
-        try (var inlet = around.inbound().receiveSnapshot(install)) {
-            bytes = write(inlet);
-            cut = bytes < 0;
-            if (!cut) {
-                inlet.finish();
+        try (var sink = peerContext.inbound().receiveSnapshot(install)) {
+            bytes = write(sink);
+            aborted = bytes < 0;
+            if (!aborted) {
+                sink.finish();
             }
         } catch (IOException failed) {
             failure = String.valueOf(failed.getMessage());
@@ -176,22 +176,23 @@ final class SnapshotExchange implements Exchange {
             failure = "stopped";
         } finally {
             context.releaseDatabase();
-            context.release(taken);
+            context.release(reservedBytes);
         }
-        long took = around.time().nanos() - startNanos;
-        boolean saved = failure == null && !cut;
-        around.meters().snapshotReceived(install.from(), saved, took);
+        long took = peerContext.time().nanos() - startNanos;
+        boolean saved = failure == null && !aborted;
+        peerContext.meters().snapshotReceived(install.from(), saved, took);
         if (saved) {
-            around.meters().received(install.from(), bytes);
-            around.log()
-                    .info("successfully received and saved database snapshot [" + shown + ", db size: "
+            peerContext.meters().received(install.from(), bytes);
+            peerContext
+                    .log()
+                    .info("successfully received and saved database snapshot [" + description + ", db size: "
                             + GoHumanize.bytes(bytes) + ", took: " + GoDuration.text(took) + "]");
         }
-        end(failure, cut);
+        end(failure, aborted);
     }
 
     /// Writes the database up to the end of the body. Returns its size, or -1 if the request was aborted.
-    private long write(SnapshotSink inlet) throws IOException, InterruptedException {
+    private long write(SnapshotSink sink) throws IOException, InterruptedException {
         long total = 0;
         while (true) {
             switch (parts.take()) {
@@ -199,7 +200,7 @@ final class SnapshotExchange implements Exchange {
                     int length = bytes.readableBytes();
                     try {
                         for (var piece : bytes.nioBuffers()) {
-                            inlet.write(piece);
+                            sink.write(piece);
                         }
                     } finally {
                         bytes.release();
@@ -218,14 +219,14 @@ final class SnapshotExchange implements Exchange {
     }
 
     private void written(int length) {
-        int left = waiting.addAndGet(-length);
-        if (left < FEW_WAITING && left + length >= FEW_WAITING) {
+        int left = queuedBytes.addAndGet(-length);
+        if (left < LOW_WATERMARK && left + length >= LOW_WATERMARK) {
             channel.eventLoop().execute(() -> channel.config().setAutoRead(true));
         }
     }
 
     /// Discards any further content and responds to the sender, unless the request was aborted.
-    private void end(@Nullable String failure, boolean cut) {
+    private void end(@Nullable String failure, boolean aborted) {
         channel.eventLoop().execute(() -> {
             ended = true;
             receiving = false;
@@ -237,12 +238,12 @@ final class SnapshotExchange implements Exchange {
             channel.config().setAutoRead(true);
             if (failure != null) {
                 var line = "failed to save KV snapshot (" + failure + ")";
-                around.log().error(line);
+                peerContext.log().error(line);
                 responder.refuse(500, line);
-            } else if (!cut) {
+            } else if (!aborted) {
                 responder.noContent();
             } else {
-                around.log().warning("the transfer of an incoming database snapshot was aborted");
+                peerContext.log().warning("the transfer of an incoming database snapshot was aborted");
             }
         });
     }

@@ -18,28 +18,28 @@ import org.jspecify.annotations.Nullable;
 /// Sends snapshots to one peer, one at a time and on a separate thread. The body of the POST request is `u64be length ·
 /// message · database`. Thread-safe.
 final class SnapshotSender {
-    private static final String SHOWN = "sendMsgSnap";
+    private static final String CHANNEL_NAME = "sendMsgSnap";
 
     private final long peer;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile @Nullable SnapshotUpload snapshotUpload;
     private volatile boolean closed;
 
-    SnapshotSender(long peer, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
+    SnapshotSender(long peer, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
         this.peer = peer;
         this.status = status;
         this.picker = picker;
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
     }
 
     void send(OutgoingSnapshot snapshot) {
         try {
-            around.files().execute(() -> sendNow(snapshot));
+            peerContext.files().execute(() -> sendNow(snapshot));
         } catch (RejectedExecutionException stopped) {
             refuse(snapshot, "stopped");
         }
@@ -59,51 +59,57 @@ final class SnapshotSender {
 
     private void refuse(OutgoingSnapshot snapshot, String why) {
         long index = snapshot.message().snapshot().meta().index();
-        around.log()
-                .warning("database snapshot [index: " + index + ", to: " + shown() + "] failed to be sent out (" + why
+        peerContext
+                .log()
+                .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out (" + why
                         + ")");
         closeSource(snapshot);
-        around.inbound().snapshotDelivered(peer, false);
+        peerContext.inbound().snapshotDelivered(peer, false);
     }
 
     private void run(OutgoingSnapshot snapshot) {
-        long start = around.time().nanos();
-        around.meters().snapshotSending(peer);
+        long start = peerContext.time().nanos();
+        peerContext.meters().snapshotSending(peer);
         long index = snapshot.message().snapshot().meta().index();
         int messageSize = MessageCodec.size(snapshot.message());
         long total = messageSize + snapshot.database().size();
-        around.log()
+        peerContext
+                .log()
                 .info(
-                        "start to send database snapshot [index: " + index + ", to " + shown() + ", size "
+                        "start to send database snapshot [index: " + index + ", to " + idText() + ", size "
                                 + GoHumanize.bytes(total) + "]...",
                         event("sending database snapshot", index, total));
         var url = picker.pick();
         var failure = post(url, snapshot, messageSize);
         closeSource(snapshot);
-        around.meters().snapshotSent(peer, failure == null, around.time().nanos() - start);
+        peerContext
+                .meters()
+                .snapshotSent(peer, failure == null, peerContext.time().nanos() - start);
         if (failure == null) {
             status.activate();
-            around.meters().sent(peer, total);
-            around.inbound().snapshotDelivered(peer, true);
-            around.log()
+            peerContext.meters().sent(peer, total);
+            peerContext.inbound().snapshotDelivered(peer, true);
+            peerContext
+                    .log()
                     .info(
-                            "database snapshot [index: " + index + ", to: " + shown() + "] sent out successfully",
+                            "database snapshot [index: " + index + ", to: " + idText() + "] sent out successfully",
                             event("sent database snapshot", index, total));
             return;
         }
-        around.log()
-                .warning("database snapshot [index: " + index + ", to: " + shown() + "] failed to be sent out ("
+        peerContext
+                .log()
+                .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out ("
                         + failure + ")");
         if (failure.equals(PostResponse.REMOVED)) {
-            around.inbound().removed();
+            peerContext.inbound().removed();
         }
         if (url != null) {
             picker.unreachable(url);
         }
-        status.deactivate(SHOWN, "post", failure);
-        around.meters().sendFailed(peer);
-        around.inbound().unreachable(peer);
-        around.inbound().snapshotDelivered(peer, false);
+        status.deactivate(CHANNEL_NAME, "post", failure);
+        peerContext.meters().sendFailed(peer);
+        peerContext.inbound().unreachable(peer);
+        peerContext.inbound().snapshotDelivered(peer, false);
     }
 
     /// Posts a snapshot. Returns null on success, and the error text otherwise.
@@ -111,25 +117,25 @@ final class SnapshotSender {
         if (url == null) {
             return "no usable peer URL";
         }
-        var sending = new SnapshotUpload(around, loop);
-        snapshotUpload = sending;
+        var upload = new SnapshotUpload(peerContext, loop);
+        snapshotUpload = upload;
         try {
             if (closed) {
                 return "stopped";
             }
-            sending.open(url);
-            sending.write(messageHead(sending, snapshot.message(), messageSize));
+            upload.open(url);
+            upload.write(messageHead(upload, snapshot.message(), messageSize));
             long bytes = 0;
-            for (int read = sending.copy(snapshot.database()); read >= 0; ) {
+            for (int read = upload.copy(snapshot.database()); read >= 0; ) {
                 bytes += read;
-                read = sending.copy(snapshot.database());
+                read = upload.copy(snapshot.database());
             }
             if (bytes != snapshot.database().size()) {
                 return "read " + bytes + " bytes, but the database size is "
                         + snapshot.database().size();
             }
-            around.log().info("wrote database snapshot out [total bytes: " + bytes + "]");
-            return PostResponse.failure(sending.finish(bytes), url, RequestFactory.SNAPSHOT_PATH, peer, around);
+            peerContext.log().info("wrote database snapshot out [total bytes: " + bytes + "]");
+            return PostResponse.failure(upload.finish(bytes), url, RequestFactory.SNAPSHOT_PATH, peer, peerContext);
         } catch (PeerException failed) {
             return String.valueOf(failed.getMessage());
         } catch (IOException failed) {
@@ -142,12 +148,12 @@ final class SnapshotSender {
             return String.valueOf(broken);
         } finally {
             snapshotUpload = null;
-            sending.close();
+            upload.close();
         }
     }
 
-    private static ByteBuf messageHead(SnapshotUpload sending, Message.InstallSnapshot message, int size) {
-        var head = sending.allocate(Long.BYTES + size);
+    private static ByteBuf messageHead(SnapshotUpload upload, Message.InstallSnapshot message, int size) {
+        var head = upload.allocate(Long.BYTES + size);
         head.writeLong(size);
         MessageFrameWriter.writeBare(message, size, head);
         return head;
@@ -157,15 +163,17 @@ final class SnapshotSender {
         try {
             snapshot.database().close();
         } catch (IOException failed) {
-            around.log().warning("failed to close the database snapshot sent to " + shown() + " (" + failed + ")");
+            peerContext
+                    .log()
+                    .warning("failed to close the database snapshot sent to " + idText() + " (" + failed + ")");
         }
     }
 
     void close() {
         closed = true;
-        var sending = snapshotUpload;
-        if (sending != null) {
-            sending.close();
+        var upload = snapshotUpload;
+        if (upload != null) {
+            upload.close();
         }
     }
 
@@ -177,7 +185,7 @@ final class SnapshotSender {
                 .with("size", GoHumanize.bytes(bytes));
     }
 
-    private String shown() {
+    private String idText() {
         return Long.toHexString(peer);
     }
 }

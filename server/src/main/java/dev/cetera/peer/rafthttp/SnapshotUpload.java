@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// Streams the body of one snapshot request. The writing thread blocks while the channel is not writable. Guarded by
 /// itself: the writing thread and the connection's event loop share it.
 final class SnapshotUpload {
-    private static final int PIECE = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
     /// How long the channel may stay unwritable. The receiver's disk may be slow, but it must make some progress.
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -32,30 +32,30 @@ final class SnapshotUpload {
     /// The base response timeout, which is extended per byte at the rate of a slow disk. The receiver syncs the
     /// database and reads it several times before it responds. TCP keepalive detects a dead receiver earlier; see
     /// [dev.cetera.peer.client.Dialer].
-    private static final long ANSWER_NANOS = TimeUnit.MINUTES.toNanos(2);
+    private static final long BASE_RESPONSE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private static final long CHECKED_BYTES_PER_SECOND = 5_000_000;
 
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
 
     @GuardedBy("this")
     private @Nullable Channel channel;
 
     @GuardedBy("this")
-    private PeerHttpClient.@Nullable Response answer;
+    private PeerHttpClient.@Nullable Response receivedResponse;
 
     @GuardedBy("this")
     private @Nullable String failure;
 
-    SnapshotUpload(PeerContext around, EventLoop loop) {
-        this.around = around;
+    SnapshotUpload(PeerContext peerContext, EventLoop loop) {
+        this.peerContext = peerContext;
         this.loop = loop;
     }
 
     /// Connects and sends the head of the request.
     void open(PeerUrl url) throws PeerException, InterruptedException {
-        var dialing = around.dialer().dial(loop, url, this::setUp);
+        var dialing = peerContext.dialer().dial(loop, url, this::setUp);
         dialing.await();
         if (!dialing.isSuccess()) {
             throw dialing.cause() instanceof PeerException known
@@ -68,14 +68,14 @@ final class SnapshotUpload {
                 var _ = channel.close();
                 throw new PeerException(failure);
             }
-            var _ = channel.writeAndFlush(around.requests().snapshot(url));
+            var _ = channel.writeAndFlush(peerContext.requests().snapshot(url));
         }
     }
 
     private void setUp(Channel opened) {
         opened.pipeline()
                 .addLast(new HttpClientCodec())
-                .addLast(new HttpObjectAggregator(PIECE, true))
+                .addLast(new HttpObjectAggregator(CHUNK_BYTES, true))
                 .addLast(new ResponseHandler());
     }
 
@@ -85,40 +85,40 @@ final class SnapshotUpload {
 
     /// Copies the next chunk from the source to the connection. Returns its size, or -1 at the end.
     int copy(SnapshotSource from) throws IOException, InterruptedException {
-        var piece = allocate(PIECE);
-        boolean handedOn = false;
+        var chunk = allocate(CHUNK_BYTES);
+        boolean transferred = false;
         try {
-            int read = from.read(piece.nioBuffer(0, PIECE));
+            int read = from.read(chunk.nioBuffer(0, CHUNK_BYTES));
             if (read > 0) {
-                piece.writerIndex(read);
-                handedOn = true;
-                write(piece);
+                chunk.writerIndex(read);
+                transferred = true;
+                write(chunk);
             }
             return read;
         } finally {
-            if (!handedOn) {
-                piece.release();
+            if (!transferred) {
+                chunk.release();
             }
         }
     }
 
-    /// Waits until the channel is writable and writes `piece`. Takes ownership of the buffer even on failure.
-    void write(ByteBuf piece) throws PeerException, InterruptedException {
+    /// Waits until the channel is writable and writes `chunk`. Takes ownership of the buffer even on failure.
+    void write(ByteBuf chunk) throws PeerException, InterruptedException {
         Channel to;
         try {
             to = awaitWritable();
         } catch (PeerException | InterruptedException failed) {
-            piece.release();
+            chunk.release();
             throw failed;
         }
-        var _ = to.writeAndFlush(new DefaultHttpContent(piece));
+        var _ = to.writeAndFlush(new DefaultHttpContent(chunk));
     }
 
     private synchronized Channel awaitWritable() throws PeerException, InterruptedException {
         var to = open();
         long start = System.nanoTime();
-        while (!to.isWritable() || failure != null || answer != null) {
-            throwIfOver();
+        while (!to.isWritable() || failure != null || receivedResponse != null) {
+            throwIfFailed();
             long left = STALL_NANOS - (System.nanoTime() - start);
             if (left <= 0) {
                 throw new PeerException("i/o timeout");
@@ -130,35 +130,35 @@ final class SnapshotUpload {
 
     /// Throws if the upload has failed. A response before the end of the body is a rejection.
     @GuardedBy("this")
-    private void throwIfOver() throws PeerException {
+    private void throwIfFailed() throws PeerException {
         if (failure != null) {
             throw new PeerException(failure);
         }
-        if (answer != null) {
-            throw new PeerException("received status " + answer.status() + " before the upload finished: "
-                    + PostResponse.line(answer.text()));
+        if (receivedResponse != null) {
+            throw new PeerException("received status " + receivedResponse.status() + " before the upload finished: "
+                    + PostResponse.line(receivedResponse.text()));
         }
     }
 
     /// Returns the response timeout for a body of the given size.
     static long answerNanos(long bytes) {
-        return ANSWER_NANOS + TimeUnit.SECONDS.toNanos(bytes / CHECKED_BYTES_PER_SECOND);
+        return BASE_RESPONSE_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(bytes / CHECKED_BYTES_PER_SECOND);
     }
 
     /// Ends a body of the given size and waits for the response.
     synchronized PeerHttpClient.Response finish(long bytes) throws PeerException, InterruptedException {
-        long most = answerNanos(bytes);
+        long timeoutNanos = answerNanos(bytes);
         var _ = open().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
         long start = System.nanoTime();
-        while (answer == null) {
-            throwIfOver();
-            long left = most - (System.nanoTime() - start);
+        while (receivedResponse == null) {
+            throwIfFailed();
+            long left = timeoutNanos - (System.nanoTime() - start);
             if (left <= 0) {
-                throw new PeerException("no response within " + GoDuration.text(most));
+                throw new PeerException("no response within " + GoDuration.text(timeoutNanos));
             }
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }
-        return answer;
+        return receivedResponse;
     }
 
     private synchronized Channel open() {
@@ -192,7 +192,7 @@ final class SnapshotUpload {
                 return;
             }
             synchronized (SnapshotUpload.this) {
-                answer = new PeerHttpClient.Response(
+                receivedResponse = new PeerHttpClient.Response(
                         response.status().code(),
                         response.headers(),
                         ByteString.copyFrom(response.content().nioBuffer()));

@@ -28,29 +28,30 @@ import org.jspecify.annotations.Nullable;
 /// Reads one stream from a peer: requests it, delivers its messages, and reconnects when it ends. Confined to its event
 /// loop, except [#isEstablished].
 final class StreamReader {
-    private static final int MAX_REFUSAL = 4096;
+    private static final int MAX_ERROR_BODY = 4096;
 
     private final long peer;
     private final StreamType kind;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final PeerContext around;
+    private final PeerContext peerContext;
     private final EventLoop loop;
     private @Nullable Attempt current;
     private boolean closed;
     private volatile boolean established;
 
-    StreamReader(long peer, StreamType kind, PeerStatus status, UrlPicker picker, PeerContext around, EventLoop loop) {
+    StreamReader(
+            long peer, StreamType kind, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
         this.peer = peer;
         this.kind = kind;
         this.status = status;
         this.picker = picker;
-        this.around = around;
+        this.peerContext = peerContext;
         this.loop = loop;
     }
 
     void start() {
-        around.log().info("started streaming with peer " + shown() + " (" + kind.shown + " reader)");
+        peerContext.log().info("started streaming with peer " + idText() + " (" + kind.shown + " reader)");
         dial();
     }
 
@@ -66,12 +67,12 @@ final class StreamReader {
         var attempt = new Attempt(url, System.nanoTime());
         current = attempt;
         if (url == null) {
-            attempt.notDialed("no usable peer URL");
+            attempt.dialFailed("no usable peer URL");
             return;
         }
-        around.dialer().dial(loop, url, attempt::setUp).addListener(done -> {
+        peerContext.dialer().dial(loop, url, attempt::setUp).addListener(done -> {
             if (!done.isSuccess()) {
-                attempt.notDialed(String.valueOf(done.cause().getMessage()));
+                attempt.dialFailed(String.valueOf(done.cause().getMessage()));
             } else {
                 attempt.connected((Channel) done.getNow(), url);
             }
@@ -79,9 +80,9 @@ final class StreamReader {
     }
 
     /// Schedules the next attempt, at least one retry interval after the start of the last.
-    private void again(long lastNanos) {
+    private void scheduleRetry(long lastNanos) {
         if (!closed) {
-            long wait = Math.max(0, lastNanos + around.options().retryNanos() - System.nanoTime());
+            long wait = Math.max(0, lastNanos + peerContext.options().retryNanos() - System.nanoTime());
             var _ = loop.schedule(this::dial, wait, TimeUnit.NANOSECONDS);
         }
     }
@@ -91,10 +92,10 @@ final class StreamReader {
         if (current != null) {
             current.stop();
         }
-        around.log().info("stopped streaming with peer " + shown() + " (" + kind.shown + " reader)");
+        peerContext.log().info("stopped streaming with peer " + idText() + " (" + kind.shown + " reader)");
     }
 
-    private String shown() {
+    private String idText() {
         return Long.toHexString(peer);
     }
 
@@ -106,10 +107,10 @@ final class StreamReader {
         private final long startNanos;
         private @Nullable Channel channel;
         private @Nullable FrameReader frames;
-        private int answered;
+        private int statusCode;
         private String clusterId = "";
-        private final StringBuilder refusal = new StringBuilder();
-        private boolean over;
+        private final StringBuilder errorBody = new StringBuilder();
+        private boolean finished;
 
         Attempt(@Nullable PeerUrl url, long startNanos) {
             this.url = url;
@@ -117,7 +118,7 @@ final class StreamReader {
         }
 
         void setUp(Channel opened) {
-            long silence = around.options().silenceNanos();
+            long silence = peerContext.options().silenceNanos();
             opened.pipeline()
                     .addLast(new IdleStateHandler(silence, 0, 0, TimeUnit.NANOSECONDS))
                     .addLast(new HttpClientCodec())
@@ -126,23 +127,23 @@ final class StreamReader {
 
         void connected(Channel opened, PeerUrl to) {
             channel = opened;
-            if (closed || over) {
+            if (closed || finished) {
                 var _ = opened.close();
                 return;
             }
-            var _ = opened.writeAndFlush(around.requests().stream(to, kind, peer));
+            var _ = opened.writeAndFlush(peerContext.requests().stream(to, kind, peer));
         }
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             try {
-                if (over) {
+                if (finished) {
                     return;
                 }
                 if (message instanceof HttpResponse response) {
                     response(response);
                 }
-                if (!over && message instanceof HttpContent content) {
+                if (!finished && message instanceof HttpContent content) {
                     content(content);
                 }
             } finally {
@@ -152,7 +153,7 @@ final class StreamReader {
 
         private void response(HttpResponse response) {
             if (response.decoderResult().isFailure()) {
-                notDialed("malformed HTTP response");
+                dialFailed("malformed HTTP response");
                 return;
             }
             var version = Version.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
@@ -160,22 +161,23 @@ final class StreamReader {
                 unsupported();
                 return;
             }
-            answered = response.status().code();
+            statusCode = response.status().code();
             clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
-            if (answered == 200) {
-                frames = kind.reader(around.inbound().memberId(), peer);
+            if (statusCode == 200) {
+                frames = kind.reader(peerContext.inbound().memberId(), peer);
                 established = true;
                 status.activate();
-                around.log()
+                peerContext
+                        .log()
                         .merged(
                                 LogLevel.INFO,
-                                "established a TCP streaming connection with peer " + shown() + " (" + kind.shown
+                                "established a TCP streaming connection with peer " + idText() + " (" + kind.shown
                                         + " reader)",
                                 LogEvent.of("established TCP streaming connection with remote peer")
                                         .with("stream-reader-type", kind.shown)
                                         .withId(
                                                 "local-member-id",
-                                                around.inbound().memberId())
+                                                peerContext.inbound().memberId())
                                         .withId("remote-peer-id", peer));
             }
         }
@@ -190,8 +192,8 @@ final class StreamReader {
                     end("read", null);
                 }
             } else {
-                if (refusal.length() < MAX_REFUSAL) {
-                    refusal.append(content.content().toString(StandardCharsets.UTF_8));
+                if (errorBody.length() < MAX_ERROR_BODY) {
+                    errorBody.append(content.content().toString(StandardCharsets.UTF_8));
                 }
                 if (content instanceof LastHttpContent) {
                     refused();
@@ -200,49 +202,51 @@ final class StreamReader {
         }
 
         private void frames(FrameReader reader, ByteBuf bytes) {
-            around.meters().received(peer, bytes.readableBytes());
+            peerContext.meters().received(peer, bytes.readableBytes());
             try {
-                reader.read(bytes, this::take);
+                reader.read(bytes, this::deliver);
             } catch (MalformedException malformed) {
                 end("read", String.valueOf(malformed.getMessage()));
             }
         }
 
-        private void take(Decoded decoded) {
-            if (around.incoming().fromStream(decoded, peer) == MessageReceiver.Outcome.NOT_TAKEN && status.isActive()) {
-                around.log()
-                        .merged("dropped internal raft message from " + shown()
+        private void deliver(Decoded decoded) {
+            if (peerContext.incoming().fromStream(decoded, peer) == MessageReceiver.Outcome.NOT_TAKEN
+                    && status.isActive()) {
+                peerContext
+                        .log()
+                        .merged("dropped internal raft message from " + idText()
                                 + " since receiving buffer is full (overloaded network)");
             }
         }
 
         private void refused() {
-            switch (answered) {
+            switch (statusCode) {
                 case 410 -> {
-                    notDialed(PostResponse.REMOVED);
-                    around.inbound().removed();
+                    dialFailed(PostResponse.REMOVED);
+                    peerContext.inbound().removed();
                 }
                 case 404 ->
-                    notDialed("peer " + shown() + " failed to find local node "
-                            + Long.toHexString(around.inbound().memberId()));
+                    dialFailed("peer " + idText() + " failed to find local node "
+                            + Long.toHexString(peerContext.inbound().memberId()));
                 case 412 -> {
-                    notDialed(PostResponse.precondition(refusal.toString(), clusterId, peer, around, "peer"));
+                    dialFailed(PostResponse.precondition(errorBody.toString(), clusterId, peer, peerContext, "peer"));
                 }
-                default -> notDialed("unhandled http status " + answered);
+                default -> dialFailed("unhandled http status " + statusCode);
             }
         }
 
         /// Retries without logging, because the peer's version is too old to support streams.
         private void unsupported() {
             if (finish()) {
-                again(startNanos);
+                scheduleRetry(startNanos);
             }
         }
 
-        void notDialed(String why) {
+        void dialFailed(String why) {
             if (finish()) {
                 status.deactivate(kind.shown, "dial", why);
-                again(startNanos);
+                scheduleRetry(startNanos);
             }
         }
 
@@ -251,22 +255,23 @@ final class StreamReader {
         /// @param why the error, or null if the peer ended the stream cleanly
         private void end(String action, @Nullable String why) {
             if (frames == null) {
-                notDialed(why == null ? "EOF" : why);
+                dialFailed(why == null ? "EOF" : why);
                 return;
             }
             if (finish()) {
-                around.log()
-                        .merged("lost the TCP streaming connection with peer " + shown() + " (" + kind.shown
+                peerContext
+                        .log()
+                        .merged("lost the TCP streaming connection with peer " + idText() + " (" + kind.shown
                                 + " reader)");
                 if (why != null) {
                     status.deactivate(kind.shown, action, why);
                 }
-                again(startNanos);
+                scheduleRetry(startNanos);
             }
         }
 
         private boolean finish() {
-            if (over) {
+            if (finished) {
                 return false;
             }
             stop();
@@ -277,7 +282,7 @@ final class StreamReader {
         }
 
         void stop() {
-            over = true;
+            finished = true;
             established = false;
             if (channel != null) {
                 var _ = channel.close();

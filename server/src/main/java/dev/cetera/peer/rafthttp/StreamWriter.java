@@ -12,8 +12,8 @@ final class StreamWriter {
     private final long peer;
     private final StreamType kind;
     private final PeerStatus status;
-    private final PeerContext around;
-    private volatile @Nullable OutgoingStream served;
+    private final PeerContext peerContext;
+    private volatile @Nullable OutgoingStream attached;
 
     @GuardedBy("this")
     private boolean closed;
@@ -26,12 +26,12 @@ final class StreamWriter {
         DETACHED
     }
 
-    StreamWriter(long peer, StreamType kind, PeerStatus status, PeerContext around) {
+    StreamWriter(long peer, StreamType kind, PeerStatus status, PeerContext peerContext) {
         this.peer = peer;
         this.kind = kind;
         this.status = status;
-        this.around = around;
-        around.log().info("started streaming with peer " + shown() + " (writer)");
+        this.peerContext = peerContext;
+        peerContext.log().info("started streaming with peer " + idText() + " (writer)");
     }
 
     /// Attaches a stream whose request was accepted; called on its connection's event loop. Closes the previous
@@ -43,34 +43,36 @@ final class StreamWriter {
                 stream.close();
                 return;
             }
-            before = served;
-            served = stream;
+            before = attached;
+            attached = stream;
         }
         status.activate();
         if (before != null) {
-            giveUp(before);
+            reportLostMessages(before);
             before.close();
-            around.log()
-                    .merged("closed an existing TCP streaming connection with peer " + shown() + " (" + kind.shown
+            peerContext
+                    .log()
+                    .merged("closed an existing TCP streaming connection with peer " + idText() + " (" + kind.shown
                             + " writer)");
         }
-        around.log()
+        peerContext
+                .log()
                 .merged(
                         LogLevel.INFO,
-                        "established a TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)",
+                        "established a TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)",
                         LogEvent.of("established TCP streaming connection with remote peer")
                                 .with("stream-writer-type", kind.shown)
-                                .withId("local-member-id", around.inbound().memberId())
-                                .with("remote-peer-id", shown()));
+                                .withId("local-member-id", peerContext.inbound().memberId())
+                                .with("remote-peer-id", idText()));
         stream.start(new OutgoingStream.Sink() {
             @Override
             public void written(long bytes) {
-                around.meters().sent(peer, bytes);
+                peerContext.meters().sent(peer, bytes);
             }
 
             @Override
             public void appendsWritten(int count, long bytes, long nanos) {
-                around.meters().appendsSent(peer, count, bytes, nanos);
+                peerContext.meters().appendsSent(peer, count, bytes, nanos);
             }
 
             @Override
@@ -81,31 +83,33 @@ final class StreamWriter {
     }
 
     boolean isAttached() {
-        return served != null;
+        return attached != null;
     }
 
     private void detach(OutgoingStream stream, String why) {
         synchronized (this) {
-            if (served != stream) {
+            if (attached != stream) {
                 return;
             }
-            served = null;
+            attached = null;
         }
         status.deactivate(kind.shown, "write", why);
-        around.log().merged("lost the TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)");
-        giveUp(stream);
+        peerContext
+                .log()
+                .merged("lost the TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)");
+        reportLostMessages(stream);
     }
 
     /// Reports the peer as unreachable if the stream still has queued messages, which are lost.
-    private void giveUp(OutgoingStream stream) {
+    private void reportLostMessages(OutgoingStream stream) {
         if (stream.hasQueued()) {
-            around.inbound().unreachable(peer);
+            peerContext.inbound().unreachable(peer);
         }
     }
 
     /// Queues a message on the attached stream. Nothing is written until [#wake].
     OfferResult offer(Message message) {
-        var stream = served;
+        var stream = attached;
         if (stream == null) {
             return OfferResult.DETACHED;
         }
@@ -113,7 +117,7 @@ final class StreamWriter {
     }
 
     void wake() {
-        var stream = served;
+        var stream = attached;
         if (stream != null) {
             stream.wake();
         }
@@ -123,18 +127,19 @@ final class StreamWriter {
         @Nullable OutgoingStream last;
         synchronized (this) {
             closed = true;
-            last = served;
-            served = null;
+            last = attached;
+            attached = null;
         }
         if (last != null) {
             last.close();
-            around.log()
-                    .info("closed the TCP streaming connection with peer " + shown() + " (" + kind.shown + " writer)");
+            peerContext
+                    .log()
+                    .info("closed the TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)");
         }
-        around.log().info("stopped streaming with peer " + shown() + " (writer)");
+        peerContext.log().info("stopped streaming with peer " + idText() + " (writer)");
     }
 
-    private String shown() {
+    private String idText() {
         return Long.toHexString(peer);
     }
 }
