@@ -18,11 +18,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// Reserves memory for the request bodies that are aggregated for the router. A body that does not fit is answered with
-/// 429, and its connection is closed. Requests without a body, such as health checks, are never refused. Confined to
+/// Reserves memory for the request bodies that are aggregated for the router. A body that does not fit is rejected with
+/// 429, and its connection is closed. Requests without a body, such as health checks, are never rejected. Confined to
 /// the event loop.
 public final class BodyAdmissionHandler extends ChannelInboundHandlerAdapter {
-    /// The objects that hold one part of a body.
+    /// The heap overhead of one chunk of a body.
     private static final long PART_BYTES = 128;
 
     private final MemoryBudget budget;

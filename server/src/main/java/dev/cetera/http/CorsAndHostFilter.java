@@ -22,14 +22,14 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Enforces the CORS and Host header policies, which protect a member from requests that a web page makes a browser
-/// send. Cross-origin requests need an origin that the operator has allowed, and a host name other than the member's
-/// own is accepted only over TLS. Handles one request at a time. Confined to the event loop of one connection.
+/// Enforces the CORS and Host header policies, which protect a member from requests that a malicious web page makes a
+/// browser send. Cross-origin requests need an origin that the operator has allowed, and a host that is not on the
+/// whitelist is accepted only over TLS. Handles one request at a time. Confined to the event loop of one connection.
 public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final String ANY = "*";
     private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String HEADERS = "accept, content-type, authorization";
-    /// Where etcd 3.3 leaves browsers to the gateway, which knows nothing of them.
+    /// The path prefixes without CORS headers or preflight support: etcd 3.3 passes them directly to the gateway.
     private static final List<String> UNTOLD = List.of("/v3beta", "/v3alpha/");
 
     private static final List<String> GATEWAY = List.of("/v3beta/", "/v3alpha/", "/v3/");
@@ -37,7 +37,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     private static final Response EMPTY = new Response(200, "", ByteString.EMPTY, Map.of());
 
     private final Web web;
-    /// What the answer to come says to the browser; null for nothing.
+    /// The `Access-Control-Allow-Origin` of the pending response, or null to send no CORS headers.
     private @Nullable String allowed;
 
     private boolean refusing;
@@ -46,7 +46,8 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         this.web = web;
     }
 
-    /// The handlers to stand between HTTP's codec and whatever serves requests: they let in one at a time.
+    /// Returns the handlers to install between the HTTP codec and the request handlers. They admit one request at a
+    /// time.
     public static List<ChannelHandler> guards(Web web) {
         return List.of(new HttpPipeliningHandler(), new CorsAndHostFilter(web));
     }
@@ -63,7 +64,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         }
     }
 
-    /// Whether the request goes on.
+    /// Applies the policies to a request. Returns true to pass it on, or false if a response has already been sent.
     private boolean begin(ChannelHandlerContext ctx, HttpRequest request) {
         allowed = null;
         if (request.decoderResult().isFailure()) {
@@ -107,7 +108,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         return web.hosts().isEmpty() || web.hosts().contains(ANY) || web.hosts().contains(host);
     }
 
-    /// A browser says where its page is from; a page may call where it is from.
+    /// Returns whether the `Origin` header is absent, is allowed by `--cors`, or denotes a same-origin request.
     private boolean mayCall(String origin, String host) {
         return origin.isEmpty()
                 || web.origins().contains(ANY)
@@ -117,7 +118,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
                         .equals(host.toLowerCase(Locale.ROOT));
     }
 
-    /// The name by which the member is called, without a port.
+    /// Returns the host name from the `Host` header, without the port.
     private static String host(HttpHeaders headers) {
         var host = headers.get("Host", "");
         int colon = host.lastIndexOf(':');

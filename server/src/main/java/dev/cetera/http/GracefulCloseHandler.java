@@ -17,7 +17,7 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private int unanswered;
     private boolean leaving;
 
-    /// Closes a connection as soon as nothing is under way on it. From any thread.
+    /// Closes a connection as soon as it has no request in flight. May be called from any thread.
     public static void leave(Channel connection) {
         connection.pipeline().fireUserEventTriggered(LEAVE);
     }
@@ -30,7 +30,7 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
         }
         leaving = true;
         if (unanswered == 0) {
-            // Behind what is still on its way out. A request that has come meanwhile is answered first.
+            // Close after the pending writes are flushed, unless another request has arrived in the meantime.
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> {
                 if (unanswered == 0) {
                     var _ = ctx.close();

@@ -43,9 +43,9 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// HTTP/1.1 for one connection, everything about it bounded: the request line, the headers, the body, the
-/// requests that wait behind one, and the time to send one. What handlers in front of the pages take for
-/// themselves is bounded by them, but for its line and headers.
+/// Assembles the HTTP/1.1 pipeline of one connection. It limits the request line, the headers, the body, the number of
+/// pipelined requests and the time to send a request. A handler that consumes requests ahead of the router must enforce
+/// its own limits, except on the request line and headers.
 public final class HttpPipeline {
     private static final Log LOG = Log.of("embed");
     /// v2 clients send keys and previous values in the request line.
@@ -61,17 +61,18 @@ public final class HttpPipeline {
 
     private HttpPipeline() {}
 
-    /// The time, as headers tell it.
+    /// Returns the current time in the format of the `Date` header.
     static String now() {
         return DATE.format(Instant.now());
     }
 
-    /// The handlers of one connection, in order.
+    /// Returns the handlers of one connection, in pipeline order.
     ///
-    /// @param pages          null while the port isn't open
-    /// @param front          between the codec and the pages
-    /// @param deadlineMillis for the head of the first request, from the connection's start, and again for the body
-    ///                       of one that is for the pages; behind an answer the next head has several times as long
+    /// @param pages supplies the router, or null while the port is not serving yet
+    /// @param front the handlers to install between the codec and the router
+    /// @param deadlineMillis the timeout for the headers of the first request, counted from the start of the
+    ///     connection, and separately for the body of a routed request; the idle timeout between requests is a
+    ///     multiple of it
     public static List<ChannelHandler> handlers(
             Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
@@ -81,7 +82,7 @@ public final class HttpPipeline {
         return handlers;
     }
 
-    /// Those that have to do with HTTP's objects alone, for connections or streams that are decoded otherwise.
+    /// Returns the handlers that work on decoded HTTP objects, for connections or streams that have their own codec.
     public static List<ChannelHandler> behindTheCodec(
             Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
@@ -94,24 +95,25 @@ public final class HttpPipeline {
         return handlers;
     }
 
-    /// Bounds the time in which nothing is asked: while no request is under way, the head of one must come. An
-    /// answer without an end is under way for ever. Requests that wait until an answer has left are not under way:
-    /// its client may read nothing. Confined to the event loop.
+    /// Enforces the idle timeout: while no request is in flight, the headers of the next one must arrive in time. A
+    /// streaming response counts as in flight indefinitely. Pipelined requests that wait for a response to be
+    /// flushed do not count, because the client may not be reading. Confined to the event loop.
     private static final class HeadDeadline extends ChannelDuplexHandler {
-        /// Of a body: more than somebody sends who only wants to keep the connection.
+        /// The body size above which a connection counts as in use, and not merely held open, before its first
+        /// request is complete.
         private static final int MUCH_BYTES = 64 << 10;
 
-        /// So many times as long may pass between two requests. Clients ask every minute, or every five, and keep
-        /// connections for as long; few ask again when one ends just then.
+        /// The idle timeout between requests, as a multiple of the deadline. Clients poll every one to five
+        /// minutes over a kept-alive connection, and few retry if it closes just as they send a request.
         private static final int PAUSE = 6;
 
         private final ConnectionDeadline deadline;
         private final ConnectionDeadline pause;
         private boolean asked;
         private long bodyBytes;
-        /// Requests without the end of their answer.
+        /// The number of requests whose response has not ended.
         private int underWay;
-        /// The end of an answer is written, and has not left.
+        /// Whether the end of a response has been written but not yet flushed to the socket.
         private boolean leaving;
 
         HeadDeadline(long millis) {
@@ -169,7 +171,7 @@ public final class HttpPipeline {
             }
         }
 
-        /// The next request, if there is one, has its turn.
+        /// Handles a flushed response. A pipelined request, if any, is now in flight.
         private void left() {
             leaving = false;
             if (underWay > 0) {
@@ -183,7 +185,7 @@ public final class HttpPipeline {
         }
     }
 
-    /// Bounds the time between the head of a request and its end. Confined to the event loop.
+    /// Limits the time from a request's headers to the end of its body. Confined to the event loop.
     private static final class BodyDeadline extends ChannelInboundHandlerAdapter {
         private final ConnectionDeadline deadline;
 
@@ -219,7 +221,7 @@ public final class HttpPipeline {
     private static final class RoutingHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
         private final Supplier<@Nullable HttpRouter> pages;
         private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
-        /// From the end of the client's side on.
+        /// The deadline for the remaining responses, which starts when the client half-closes.
         private final ConnectionDeadline lastAnswers;
 
         private boolean busy;
@@ -244,7 +246,7 @@ public final class HttpPipeline {
             lastAnswers.stop();
         }
 
-        /// While a page is under way, the connection outlasts the client's side of it. By TLS it never does.
+        /// Allows half-closure while a routed request is in flight. TLS connections never allow it.
         private void outlastClient(ChannelHandlerContext ctx) {
             if (!TlsState.isOn(ctx.channel())) {
                 var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
@@ -270,7 +272,7 @@ public final class HttpPipeline {
             busy = true;
             outlastClient(ctx);
             var body = ByteString.copyFrom(request.content().nioBuffer());
-            request.release(); // the answer may take its time, or never come
+            request.release(); // the response may be slow, or never come
             var malformed = request.decoderResult().cause();
             if (malformed != null) {
                 LOG.warning("rejected connection from \"" + Connections.remoteAddress(ctx.channel()) + "\" (error \""
@@ -280,7 +282,7 @@ public final class HttpPipeline {
             }
             var open = pages.get();
             if (open == null) {
-                // A client that hangs up is read though the port isn't open yet.
+                // A connection that the client closes is read even if the port is not serving yet.
                 var _ = ctx.close();
                 return;
             }
@@ -312,7 +314,7 @@ public final class HttpPipeline {
                             ? Unpooled.EMPTY_BUFFER
                             : Unpooled.wrappedBuffer(reply.body().asReadOnlyByteBuffer()));
             var headers = response.headers();
-            // In Go's order: by name, and at the end what the server itself adds.
+            // Go's header order: sorted by name, followed by the headers that the server adds.
             var told = new TreeMap<>(reply.headers());
             if (reply.status() != 204 && !reply.contentType().isEmpty()) {
                 told.put("Content-Type", reply.contentType());
@@ -328,12 +330,12 @@ public final class HttpPipeline {
             var written = ctx.writeAndFlush(response);
             if (!keepAlive) {
                 written.addListener(ChannelFutureListener.CLOSE);
-                return; // whatever waits behind is not served any more
+                return; // pipelined requests are dropped
             }
             written.addListener(_ -> {
                 if (written.isSuccess()) {
                     busy = false;
-                    outlastClient(ctx); // not before: an answer that is on its way is not cut off
+                    outlastClient(ctx); // only after the write, so that a half-close does not truncate the response
                     next(ctx);
                 }
             });
@@ -348,7 +350,7 @@ public final class HttpPipeline {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            var _ = ctx.close(); // the connection broke, or sent what no HTTP is: nobody is left to tell
+            var _ = ctx.close(); // an I/O or protocol error; no response can be sent
         }
     }
 }

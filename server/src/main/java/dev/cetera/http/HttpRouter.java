@@ -13,11 +13,12 @@ public final class HttpRouter {
     /// Handles the requests for one path.
     @FunctionalInterface
     public interface Handler {
-        /// Returns at once; the reply may come later and from any thread, but exactly once.
+        /// Handles a request without blocking. `reply` must be called exactly once, possibly later and from any thread.
         void serve(Request request, Consumer<Response> reply);
     }
 
-    /// What ends in a slash serves all below it that has no page of its own.
+    /// The handlers by path. A path that ends in a slash also matches every path below it that has no handler of
+    /// its own.
     private final Map<String, Handler> pages;
 
     public HttpRouter(Map<String, Handler> pages) {
@@ -33,7 +34,7 @@ public final class HttpRouter {
 
     public void serve(Request request, Consumer<Response> reply) {
         if (request.path().startsWith("//")) {
-            reply.accept(moved(request)); // as PathNormalizer has it
+            reply.accept(moved(request)); // PathNormalizer marks redirects with a double slash
             return;
         }
         var handler = pages.get(request.path());
@@ -47,7 +48,7 @@ public final class HttpRouter {
         }
     }
 
-    /// To what the client will have meant, in the words of Go's server.
+    /// Returns a redirect to the cleaned path, with the same body as Go's server.
     private static Response moved(Request request) {
         var query = request.query();
         var to = request.path().substring(1) + (query.isEmpty() ? "" : "?" + query);

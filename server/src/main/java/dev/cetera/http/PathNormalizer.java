@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /// Go's server redirects `//x` and `/./x` to `/x`. Every such path is passed on as `//x`, which no other handler
 /// matches, so [HttpRouter] sends the redirect. Immutable.
 final class PathNormalizer extends ChannelInboundHandlerAdapter {
-    /// What proxies are sent, and the host in it.
+    /// Matches the scheme and host of an absolute-form request target, as sent to proxies.
     private static final Pattern WITH_HOST = Pattern.compile("https?://([^/?]*)/?");
 
     @Override
@@ -33,7 +33,7 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         ctx.fireChannelRead(message);
     }
 
-    /// With two of them one could be judged, and the other one be meant.
+    /// Rejects a missing or repeated `Host` header. With two, one could be validated while the other is used.
     private static void requireOneHost(HttpRequest request) {
         int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
         if (hosts > 1) {
@@ -57,13 +57,13 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         boolean plain = !path.contains("%") && !path.contains("//") && !path.contains("/.");
         if (path.startsWith("/") && !plain) {
             if (target.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
-                throw new IllegalArgumentException("invalid control character in URL"); // nor in a header of the answer
+                throw new IllegalArgumentException("invalid control character in URL"); // unsafe in a response header
             }
             request.setUri(clean(path) + target.substring(path.length()));
         }
     }
 
-    /// Works on one character per byte, because a v2 key need not be UTF-8.
+    /// Returns the normalized path. Uses one character per byte, because a v2 key need not be UTF-8.
     private static String clean(String path) {
         var decoded = PercentEncoding.decode(ByteString.copyFrom(path, StandardCharsets.ISO_8859_1), false)
                 .toString(StandardCharsets.ISO_8859_1);
@@ -72,7 +72,7 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         return clean.equals(decoded) ? encoded : "/" + encoded;
     }
 
-    /// As Go's `path.Clean`, but for a slash at the end, which stays.
+    /// Cleans a path like Go's `path.Clean`, but keeps a trailing slash.
     private static String withoutDots(String path) {
         var names = new ArrayDeque<String>();
         for (var name : path.split("/", -1)) {

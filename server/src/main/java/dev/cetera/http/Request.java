@@ -5,12 +5,12 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.List;
 
-/// What a page is asked. Immutable once it is there.
+/// A request to an HTTP endpoint. Not modified after construction.
 ///
-/// @param path  without the query
-/// @param query without the question mark; may be empty
+/// @param path the path, without the query
+/// @param query the query, without the question mark; may be empty
 public record Request(String method, String path, String query, HttpHeaders headers, ByteString body) {
-    /// All that the query says for a name. One that can't be read says nothing.
+    /// Returns all values of a query parameter, or none if the query is malformed.
     public List<String> parameters(String name) {
         try {
             return new QueryStringDecoder(query, false).parameters().getOrDefault(name, List.of());

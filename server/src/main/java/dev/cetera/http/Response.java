@@ -28,7 +28,7 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
         return of(200, JSON, body);
     }
 
-    /// A line of text that browsers shall not take for something else.
+    /// Returns a one-line plain text error, with MIME sniffing disabled.
     public static Response error(int status, String line) {
         return text(status, line + "\n").with("X-Content-Type-Options", "nosniff");
     }

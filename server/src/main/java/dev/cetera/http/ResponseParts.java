@@ -8,12 +8,12 @@ import io.netty.handler.codec.http.LastHttpContent;
 public final class ResponseParts {
     private ResponseParts() {}
 
-    /// Whether it only comes before the answer, as `100 Continue` does.
+    /// Returns whether the part is an interim response, such as `100 Continue`.
     public static boolean isInterim(Object part) {
         return part instanceof HttpResponse head && head.status().codeClass() == HttpStatusClass.INFORMATIONAL;
     }
 
-    /// Whether the answer ends with it.
+    /// Returns whether the part ends a final response.
     public static boolean isEnd(Object part) {
         return part instanceof LastHttpContent && !isInterim(part);
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class DirectCall<Q, A> extends ServerCall<Q, A> {
     final int stream;
 
-    /// By [System#nanoTime]; means nothing unless it [#isTimed].
+    /// The deadline, by [System#nanoTime]. Valid only if [#isTimed] is true.
     final long deadlineNanos;
 
     final boolean isTimed;
@@ -39,20 +39,20 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     private final ServerMethodDefinition<Q, A> method;
     private volatile boolean cancelled;
 
-    // ---- the event loop's ----
-    /// Until the service has the call.
+    // State confined to the event loop
+    /// The request headers; null once the call has been passed to the service.
     private @Nullable GrpcRequestHeaders headers;
-    /// Until the service has it.
+    /// The request, until it is delivered to the service.
     private byte @Nullable [] request;
 
     private ServerCall.@Nullable Listener<Q> listener;
     private boolean wanted;
     private boolean answered;
 
-    // ---- the service's until it closes the call, then the event loop's ----
+    // State owned by the service until it closes the call, then by the event loop
     private @Nullable InputStream message;
     private int messageBytes;
-    /// In the place of a `message` that takes long to write: with its prefix.
+    /// The serialized response with its gRPC prefix. Replaces `message` if that is large.
     private @Nullable ByteBuf written;
 
     private @Nullable Status status;
@@ -66,15 +66,15 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         this.deadlineNanos = isTimed ? System.nanoTime() + headers.timeoutNanos() : 0;
     }
 
-    // ---- the connection's side ----
+    // Methods for the connection
 
-    /// Null from when the service has the call.
+    /// Returns the request headers, or null once the call has been passed to the service.
     @Nullable
     GrpcRequestHeaders headers() {
         return headers;
     }
 
-    /// Gives the service the call, and the request when it asks for it.
+    /// Starts the call on the service, and delivers the request when the service asks for it.
     void start(byte[] whole) {
         var metadata = Objects.requireNonNull(headers).metadata();
         headers = null;
@@ -101,22 +101,22 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// How the service has closed it.
+    /// Returns the status with which the service closed the call.
     Status status() {
         return Objects.requireNonNull(status);
     }
 
-    /// Of the answer's message with its prefix; 0 when there is none.
+    /// Returns the size of the response message including its prefix, or 0 if there is none.
     int dataBytes() {
         return message == null && written == null ? 0 : Frames.PREFIX_BYTES + messageBytes;
     }
 
-    /// Whether it has ended well, with a message that is yet to be written and takes no time.
+    /// Returns whether the call succeeded with a small response that has not been serialized yet.
     boolean isShort() {
         return message != null && status().isOk();
     }
 
-    /// Writes the message with its prefix, once.
+    /// Writes the response message with its prefix. May be called only once.
     void writeData(ByteBufOutputStream to) {
         var whole = (Drainable) Objects.requireNonNull(message);
         message = null;
@@ -128,7 +128,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// The message with its prefix, which is the caller's from now on; null when there is none.
+    /// Returns the response message with its prefix, or null if there is none. The caller must release it.
     @Nullable
     ByteBuf takeData() {
         var data = written;
@@ -140,7 +140,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         return data;
     }
 
-    /// The message will not be sent.
+    /// Discards the response message.
     void dropData() {
         message = null;
         var data = takeData();
@@ -153,12 +153,12 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         return answered;
     }
 
-    /// All of the answer is given to the connection.
+    /// Records that the whole response has been passed to the connection.
     void answered() {
         answered = true;
     }
 
-    /// Its stream is closed, or about to be.
+    /// Notifies the service that the stream is closed or about to close.
     void ended() {
         var service = listener;
         request = null;
@@ -169,7 +169,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         if (answered) {
             service.onComplete();
         } else if (isTimed) {
-            // As gRPC has it: the service can tell whether the time was over.
+            // As in grpc-java, the context shows the service whether the deadline has expired.
             long left = deadlineNanos - System.nanoTime();
             try (var timed = Context.ROOT.withDeadlineAfter(left, TimeUnit.NANOSECONDS, calls.loop())) {
                 timed.run(service::onCancel);
@@ -179,7 +179,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    // ---- the service's side ----
+    // Methods for the service
 
     @Override
     public void request(int messages) {
@@ -189,7 +189,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         });
     }
 
-    /// They leave with the message.
+    /// Does nothing, because the headers are sent with the message.
     @Override
     public void sendHeaders(Metadata none) {}
 
@@ -214,7 +214,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
         status = end;
         if (messageBytes > DirectResponseWriter.SHORT_BYTES) {
-            written = takeData(); // by who has made it, which an event loop has no time for
+            written = takeData(); // serialize on the calling thread, to spare the event loop
         }
         calls.closed(this);
     }

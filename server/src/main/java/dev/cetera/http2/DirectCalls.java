@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the connection's event loop, except for the methods that a [DirectCall] uses.
 final class DirectCalls {
-    /// Between two looks at the deadlines, each of which goes through all calls.
+    /// The minimum interval between deadline checks, each of which scans all calls.
     private static final long LOOKS_APART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Status EXPIRED = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
@@ -36,13 +36,16 @@ final class DirectCalls {
     private final DirectResponseWriter answers;
     private final IntObjectMap<DirectCall<?, ?>> calls = new IntObjectHashMap<>();
 
-    /// One timer for all calls: it is due at the first deadline, mostly of a call that is long over by then.
+    /// The deadline timer that all calls share. It fires at the earliest deadline, usually of a call that has long
+    /// since finished.
     private @Nullable Future<?> look;
 
     private long lookNanos;
 
-    /// @param ctx        of the `connection`, which is gRPC's handler
-    /// @param attributes what calls can know of their connection
+    /// Creates the fast path of one connection.
+    ///
+    /// @param ctx the context of `connection`, which is grpc-java's handler
+    /// @param attributes the connection attributes that calls expose
     DirectCalls(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
@@ -58,7 +61,7 @@ final class DirectCalls {
         ctx.channel().closeFuture().addListener(_ -> stopLooking());
     }
 
-    /// Takes a new stream if it may be such a call.
+    /// Claims a new stream if it is eligible for the fast path, and returns whether it did.
     boolean take(int stream, Http2Headers request) {
         var headers = GrpcRequestHeaders.of(request);
         var method = headers == null ? null : served.services().lookupMethod(headers.method());
@@ -73,7 +76,7 @@ final class DirectCalls {
         return true;
     }
 
-    /// Serves a call that was taken, if the last frame of its stream is one whole message.
+    /// Serves a claimed call if its final frame holds exactly one uncompressed message, and returns whether it did.
     boolean serve(int stream, ByteBuf last) {
         var call = calls.get(stream);
         int at = last.readerIndex();
@@ -95,7 +98,7 @@ final class DirectCalls {
         return true;
     }
 
-    /// Lets go of a stream that was taken and not served. Returns its headers; null when it is no such stream.
+    /// Releases a stream that was claimed but not served. Returns its headers, or null if the stream was not claimed.
     @Nullable
     Http2Headers giveUp(int stream) {
         var call = calls.get(stream);
@@ -104,7 +107,7 @@ final class DirectCalls {
                 : Objects.requireNonNull(calls.remove(stream).headers()).again(call.deadlineNanos - System.nanoTime());
     }
 
-    /// A message is about to be sent on a stream piece by piece.
+    /// Sends the response headers of a direct call whose message is about to be sent in chunks.
     void beginAnswer(int stream) {
         if (calls.containsKey(stream)) {
             answers.begin(stream);
@@ -116,7 +119,7 @@ final class DirectCalls {
         answers.refuse(stream, EXPIRED);
     }
 
-    /// A stream is closed, by whomever, or about to be.
+    /// Ends the call of a stream that either side has closed or is closing.
     ///
     /// @return whether it was a direct call
     @CanIgnoreReturnValue
@@ -128,7 +131,7 @@ final class DirectCalls {
         return call != null;
     }
 
-    /// Its service has thrown something.
+    /// Fails a stream whose service threw an exception.
     void failed(int stream, RuntimeException broken) {
         answers.fail(stream, broken);
     }
@@ -158,7 +161,7 @@ final class DirectCalls {
                 continue;
             }
             if (now - call.deadlineNanos >= 0) {
-                ended(call.stream); // at once: a client that doesn't read is told only when it does
+                ended(call.stream); // end it now; the reset is delayed if the client is not reading
                 answers.reset(call.stream, Http2Error.CANCEL);
             } else {
                 lookBy(call.deadlineNanos);
@@ -166,7 +169,7 @@ final class DirectCalls {
         }
     }
 
-    // ---- for a call, on any thread ----
+    // Methods for DirectCall, on any thread
 
     Attributes attributes() {
         return attributes;
@@ -184,7 +187,7 @@ final class DirectCalls {
         http2StreamWriter.together(what);
     }
 
-    /// Has its answer sent.
+    /// Schedules the response of a call that its service has closed.
     void closed(DirectCall<?, ?> call) {
         onLoop(() -> answers.add(call));
     }

@@ -28,10 +28,11 @@ import java.util.function.LongConsumer;
 ///
 /// Precedes gRPC's handler in the pipeline, to see when a read completes. Confined to the connection's event loop.
 final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
-    /// Of a message that is framed here; with its prefix it fits into the least frame that a client may ask for.
+    /// The maximum size of a message that is framed here. With its prefix it fits into the smallest maximum frame
+    /// size that a client may set.
     static final int SHORT_BYTES = 4 * 1024;
 
-    /// Of the frames around a message when their headers are in the table; else the buffer grows.
+    /// The framing overhead of a response whose headers are in the HPACK table. Otherwise the buffer grows.
     private static final int FRAMES_BYTES = 3 * Http2CodecUtil.FRAME_HEADER_LENGTH + 4;
 
     private final ChannelHandlerContext ctx;
@@ -42,17 +43,20 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     private List<DirectCall<?, ?>> ready = new ArrayList<>();
     private boolean sending;
 
-    /// @param ctx     of the `connection`
-    /// @param counter of the bytes of messages
+    /// Creates the writer of one connection.
+    ///
+    /// @param ctx the context of `connection`
+    /// @param counter counts the bytes of response messages
     DirectResponseWriter(ChannelHandlerContext ctx, Http2ConnectionHandler connection, LongConsumer counter) {
         this.ctx = ctx;
         this.connection = connection;
-        // Netty's encoder of headers is its own configuration, and can be had in no other way.
+        // Netty's headers encoder is its own configuration object; there is no other way to obtain it.
         this.table = (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
         this.counter = counter;
     }
 
-    /// Sends the answer of a call that is closed, together with all that are added until the event loop goes on.
+    /// Queues the response of a closed call. Responses queued before the event loop runs the send task are written
+    /// together.
     void add(DirectCall<?, ?> call) {
         ready.add(call);
         if (!sending) {
@@ -61,12 +65,12 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// Ends a call with a status, before it has reached its service.
+    /// Ends a call with a status before it has reached its service.
     void refuse(int stream, Status status) {
         write(stream, GrpcResponseHeaders.only(status), true);
     }
 
-    /// Sends the headers of an answer whose message others send.
+    /// Sends the headers of a response whose message is written elsewhere.
     void begin(int stream) {
         write(stream, GrpcResponseHeaders.BEGINNING, false);
         connection.flush(ctx);
@@ -83,7 +87,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         connection.flush(ctx);
     }
 
-    /// gRPC's handler flushes next, so what was answered at once needs no system call of its own.
+    /// Writes the ready responses. grpc-java's handler flushes next, so they need no system call of their own.
     @Override
     public void channelReadComplete(ChannelHandlerContext here) {
         writeReady();
@@ -107,7 +111,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         try {
             write(calls);
         } catch (Http2Exception | RuntimeException | OutOfMemoryError broken) {
-            // Who was not answered would wait for ever, and the client's table may not be ours any more.
+            // Close the connection: the remaining calls would hang, and the HPACK tables may be out of sync.
             calls.forEach(DirectCall::dropData);
             var why = Http2Exception.connectionError(Http2Error.INTERNAL_ERROR, broken, "cannot write responses");
             connection.onError(ctx, true, why);
@@ -144,7 +148,9 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// @param bytes of their data
+    /// Frames the responses into one buffer and writes it.
+    ///
+    /// @param bytes the total size of their DATA payloads
     private void frame(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
         var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMES_BYTES);
         try {
@@ -183,7 +189,8 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
         frames.writeInt(length << Byte.SIZE | type).writeByte(flags).writeInt(stream);
     }
 
-    /// Only now that they have left: until then they hold up other calls of a client that doesn't read.
+    /// Closes the streams after their responses are written. Until then they count toward the stream limit, which
+    /// throttles a client that does not read.
     private void close(List<DirectCall<?, ?>> calls, ChannelFuture written) {
         for (var call : calls) {
             var stream = connection.connection().stream(call.stream);
@@ -213,7 +220,7 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
                 true);
     }
 
-    /// What goes wrong with it ends the stream or the connection, which Netty sees to.
+    /// Writes a HEADERS frame. If that fails, Netty closes the stream or the connection.
     private void write(int stream, Http2Headers headers, boolean last) {
         var _ = connection.encoder().writeHeaders(ctx, stream, headers, 0, last, ctx.newPromise());
     }

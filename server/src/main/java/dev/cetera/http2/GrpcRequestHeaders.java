@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// @param heeded the metadata values in the order of [MetadataKeys#ALL]; the first value if a name is repeated
 record GrpcRequestHeaders(
         String method, long timeoutNanos, @Nullable CharSequence[] heeded) {
-    /// Of a call that may take as long as it likes.
+    /// The timeout of a call without a deadline.
     static final long NO_TIMEOUT = Long.MAX_VALUE;
 
-    /// Of a call whose time can't be read.
+    /// Marks a timeout that cannot be parsed.
     private static final long ODD_TIMEOUT = -1;
 
     static final AsciiString GRPC = AsciiString.cached("application/grpc");
@@ -38,10 +38,10 @@ record GrpcRequestHeaders(
     private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
     private static final int MOST_TIMEOUT_DIGITS = 8;
 
-    /// Beyond this a time is none; its milliseconds have no more digits than are allowed.
+    /// A longer timeout is treated as none. In milliseconds, this value fits into the eight digits that gRPC allows.
     private static final long MOST_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
 
-    /// Names of the methods that are called all the time, by their paths.
+    /// The full names of the frequently called methods, by path.
     private static final Map<AsciiString, String> METHODS = Stream.of(
                     KVGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
@@ -49,11 +49,11 @@ record GrpcRequestHeaders(
             .map(MethodDescriptor::getFullMethodName)
             .collect(Collectors.toUnmodifiableMap(name -> AsciiString.cached("/" + name), name -> name));
 
-    /// In the order of [MetadataKeys#ALL].
+    /// The names of the retained metadata, in the order of [MetadataKeys#ALL].
     private static final AsciiString[] HEEDED =
             MetadataKeys.ALL.stream().map(key -> AsciiString.cached(key.name())).toArray(AsciiString[]::new);
 
-    /// Null when the call is for gRPC.
+    /// Returns the retained headers, or null if grpc-java must handle the call.
     static @Nullable GrpcRequestHeaders of(Http2Headers request) {
         var method = request.path() instanceof AsciiString path ? METHODS.get(path) : null;
         if (method == null || !areUsual(request)) {
@@ -70,7 +70,7 @@ record GrpcRequestHeaders(
         return new GrpcRequestHeaders(method, timeoutNanos, heeded);
     }
 
-    /// The timeout of any call, or [#NO_TIMEOUT] if it has none that can be parsed.
+    /// Returns the timeout of any call, or [#NO_TIMEOUT] if it is absent or invalid.
     static long timeoutNanos(Http2Headers request) {
         long nanos = nanos(request.get(TIMEOUT));
         return nanos == ODD_TIMEOUT ? NO_TIMEOUT : nanos;
@@ -114,7 +114,7 @@ record GrpcRequestHeaders(
         return nanos > MOST_TIMEOUT_NANOS ? NO_TIMEOUT : nanos;
     }
 
-    /// For a service.
+    /// Returns the metadata to pass to the service.
     Metadata metadata() {
         var metadata = new Metadata();
         for (int i = 0; i < heeded.length; i++) {
@@ -126,9 +126,9 @@ record GrpcRequestHeaders(
         return metadata;
     }
 
-    /// For gRPC, when it is to have the call after all.
+    /// Rebuilds the HTTP/2 headers for a call that falls back to grpc-java.
     ///
-    /// @param remainingNanos until the deadline, if the call has one
+    /// @param remainingNanos the time until the deadline, if the call has one
     Http2Headers again(long remainingNanos) {
         var request = new DefaultHttp2Headers(false)
                 .method(HttpMethod.POST.asciiName())

@@ -13,11 +13,11 @@ import io.netty.util.AsciiString;
 
 /// The response headers and trailers of a [DirectCall], as specified by the gRPC project's "gRPC over HTTP2".
 final class GrpcResponseHeaders {
-    /// What an answer begins with.
+    /// The initial headers of every response.
     static final Http2Headers BEGINNING = ReadOnlyHttp2Headers.serverHeaders(
             false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, GrpcRequestHeaders.GRPC);
 
-    /// What a good one ends with.
+    /// The trailers of a successful response.
     static final Http2Headers GOOD_END = ReadOnlyHttp2Headers.trailers(
             false,
             AsciiString.cached("grpc-status"),
@@ -27,12 +27,12 @@ final class GrpcResponseHeaders {
 
     private GrpcResponseHeaders() {}
 
-    /// What ends an answer that has begun.
+    /// Returns the trailers of a response whose headers have been sent.
     static Http2Headers end(Status status) {
         return status.isOk() ? GOOD_END : with(new DefaultHttp2Headers(false), status);
     }
 
-    /// All of an answer that has no message.
+    /// Returns a Trailers-Only response.
     static Http2Headers only(Status status) {
         return with(new DefaultHttp2Headers(false).add(BEGINNING), status);
     }

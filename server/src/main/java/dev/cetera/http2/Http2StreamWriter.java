@@ -37,29 +37,30 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the connection's event loop, except for [#send], [#pass], [#after], [#whenRoom] and [#unsent].
 final class Http2StreamWriter implements DirectConnection {
-    /// Of a piece. With what the socket's buffer holds, about as much is in memory for each connection.
+    /// The maximum chunk size. Apart from the socket buffer, a connection holds about this much in memory.
     private static final int PIECE_BYTES = 64 * 1024;
 
-    /// Of a piece that has to wait for the client.
+    /// The minimum chunk size, used when the flow-control window is smaller.
     private static final int LEAST_BYTES = 4 * 1024;
 
-    /// Of events passed at once, from which on a client that doesn't read them is cut off.
+    /// The size of an event batch from which the write timeout applies to its client.
     private static final int MANY_EVENT_BYTES = 256 * 1024;
 
-    /// Of messages passed at once, up to which each has a frame of its own, as from etcd: some clients take a
-    /// frame for a message. A client that has thousands of watches is spared the frames.
+    /// The largest batch in which each message gets its own frame, as in etcd, because some clients treat a frame
+    /// as a message. Larger batches share frames, which saves work for a client with thousands of watches.
     private static final int FEW_MESSAGES = 4;
 
-    /// How often a client's patience is looked at, within [ConnectionTimeouts#readMillis].
+    /// The number of progress checks per [ConnectionTimeouts#readMillis].
     private static final int LOOKS = 4;
 
-    /// How often it is looked at for one answer, also when its client reads on all the time: for ten times as long.
+    /// The total number of checks allowed for one response, even if its client keeps reading: ten times the timeout.
     private static final int LOOKS_IN_ALL = 10 * LOOKS;
 
-    /// Of an answer, for which there is one more look: at 250 KB a second.
+    /// The response size that earns one additional check, which corresponds to 250 KB/s.
     private static final int BYTES_PER_LOOK = 3_750_000;
 
-    /// Flow control sees a chunk only once it is written, so without this bound every response would produce one.
+    /// The maximum number of chunks being produced at once. Flow control sees a chunk only once it is written, so
+    /// without this limit every response would produce one.
     private static final int MAX_PRODUCING = 2;
 
     /// A chunk above this size, which only a large key-value causes, needs a reservation.
@@ -79,34 +80,34 @@ final class Http2StreamWriter implements DirectConnection {
     private final SequencedSet<Flow> deferred = new LinkedHashSet<>();
 
     private int producing;
-    /// The one that has had its turn last at the end.
+    /// The chunked responses by stream ID, with the most recently served one last.
     private final Map<Integer, Flow> flows = new LinkedHashMap<>();
     private final Map<Integer, EventStream> passages = new HashMap<>();
-    /// From the first call on.
+    /// Null until the first call starts.
     private volatile @Nullable ChannelHandlerContext ctx;
     private volatile int beginning;
-    /// Set before `ctx` is.
+    /// Assigned before `ctx`, whose volatile write publishes it.
     private @Nullable ResponseBatcher responseBatcher;
 
-    /// Of long answers, that are being made or wait for the client's windows or for the socket.
+    /// The number of response chunks that are being produced, or are waiting for flow control or the socket.
     private int pieces;
 
-    /// Of many events, since the connection began.
+    /// The number of chunks of large event batches that have been written on this connection.
     private long piecesLeft;
 
     private boolean listening;
     private boolean flushing;
 
-    /// Who has the calls that are answered here.
+    /// The owner of the calls whose responses are written here.
     interface Calls {
-        /// A message is about to be sent piece by piece: headers that are held back for it must leave.
+        /// Sends any response headers that are being held back, because the message is about to be sent in chunks.
         void beginAnswer(int stream);
 
         /// See [DirectConnection#reservation].
         @Nullable
         Reservation reservation(int stream);
 
-        /// Tells its service that a call is over.
+        /// Notifies the service that a call has been cancelled.
         void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
@@ -119,7 +120,7 @@ final class Http2StreamWriter implements DirectConnection {
         this.calls = calls;
     }
 
-    /// A call begins, until [#begun].
+    /// Marks a stream's call as starting, until [#begun] is called.
     void begin(ChannelHandlerContext here, int stream) {
         if (responseBatcher == null) {
             responseBatcher = ResponseBatcher.of(here.executor());
@@ -132,7 +133,7 @@ final class Http2StreamWriter implements DirectConnection {
         beginning = 0;
     }
 
-    /// A stream is closed, by whomever.
+    /// Drops the pending response of a stream that either side has closed.
     void ended(int stream) {
         var flow = flows.remove(stream);
         if (flow != null) {
@@ -180,8 +181,8 @@ final class Http2StreamWriter implements DirectConnection {
         });
     }
 
-    /// The headers are sent by now: there is nothing to pass before the client's first request, which is asked for
-    /// behind them.
+    /// Writes framed messages to a stream. Its headers have already been sent: messages only follow the client's
+    /// first request, which the service requests after sending them.
     @Override
     public void pass(int stream, Frames messages, Runnable gone) {
         var here = here();
@@ -201,10 +202,10 @@ final class Http2StreamWriter implements DirectConnection {
         });
     }
 
-    /// What is written next on the stream has other frames, whenever they leave.
+    /// Writes data and marks a frame boundary, so that later writes on the stream are not merged into its frames.
     private ChannelFuture write(ChannelHandlerContext here, int stream, ByteBuf data) {
         var written = connection.encoder().writeData(here, stream, data, 0, false, here.newPromise());
-        if (!written.isDone()) { // or there is no such stream any more
+        if (!written.isDone()) { // if it is done, the stream may be gone
             connection
                     .encoder()
                     .flowController()
@@ -223,11 +224,11 @@ final class Http2StreamWriter implements DirectConnection {
             all.add(Unpooled.wrappedBuffer(array));
         }
         all.add(last);
-        // More than the number says would be copied into one, and Netty adds what comes behind.
+        // Netty copies the components into one above this limit, and it may append more later.
         return Unpooled.wrappedBuffer(Integer.MAX_VALUE, all.toArray(ByteBuf[]::new));
     }
 
-    /// Together with whatever else is passed on this connection until then.
+    /// Schedules one flush for everything that is written to this connection until it runs.
     private void flushSoon(ChannelHandlerContext here) {
         if (!flushing) {
             flushing = true;
@@ -292,8 +293,8 @@ final class Http2StreamWriter implements DirectConnection {
         }
     }
 
-    /// A piece has left, or doesn't come: there may be room for another, of whichever answer. Where there is for
-    /// one alone, they take turns.
+    /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
+    /// is capacity for only one chunk, the responses are served round-robin.
     private void pieceGone(Flow of) {
         pieces--;
         if (pieces == 0) {
@@ -324,7 +325,8 @@ final class Http2StreamWriter implements DirectConnection {
         }
     }
 
-    /// From the first long answer on: it costs the other calls of the connection a little.
+    /// Registers the flow-control listener. This is deferred until the first chunked response, because it slows the
+    /// connection's other calls slightly.
     private void listen() {
         if (!listening) {
             listening = true;
@@ -337,7 +339,7 @@ final class Http2StreamWriter implements DirectConnection {
         }
     }
 
-    /// Ends a stream, whatever of it is under way.
+    /// Cancels a stream's call and resets the stream.
     private void reset(ChannelHandlerContext here, int stream, Http2Error why) {
         try {
             calls.forget(here, stream);
@@ -350,7 +352,7 @@ final class Http2StreamWriter implements DirectConnection {
 
     private Future<?> lookRegularly(ChannelHandlerContext here, Runnable look) {
         long every = Math.max(1, times.readMillis() / LOOKS);
-        // Looks that a pause of the process has put off must not all come at once.
+        // Use a fixed delay, so that checks missed during a process pause do not run in a burst.
         return here.executor().scheduleWithFixedDelay(look, every, every, TimeUnit.MILLISECONDS);
     }
 
@@ -369,7 +371,7 @@ final class Http2StreamWriter implements DirectConnection {
             this.stream = stream;
         }
 
-        /// In pieces, which tell whether the client reads at all.
+        /// Writes the data in chunks, whose completion shows whether the client is reading.
         ChannelFuture write(ByteBuf data) {
             if (looking == null) {
                 looking = lookRegularly(here, this::look);
@@ -400,8 +402,9 @@ final class Http2StreamWriter implements DirectConnection {
             }
         }
 
-        /// To the client it is an error after which a watch is taken up again where it was. When it isn't told,
-        /// because nothing leaves at all, its connection ends: only then what waits for it is let go.
+        /// Resets the stream if it has stalled, with an error after which the client resumes its watches. If
+        /// the reset cannot be written either, closes the connection, which is the only way to free the queued
+        /// data.
         private void look() {
             if (isHeldUpByOthers()) {
                 idleLooks = 0;
@@ -413,7 +416,7 @@ final class Http2StreamWriter implements DirectConnection {
             }
         }
 
-        /// Whether the client has room for it, and reads what other streams send.
+        /// Returns whether this stream has window available and the client is reading other streams.
         private boolean isHeldUpByOthers() {
             boolean moves = piecesLeft != leftAtLook;
             leftAtLook = piecesLeft;
@@ -422,7 +425,7 @@ final class Http2StreamWriter implements DirectConnection {
         }
     }
 
-    /// One answer.
+    /// One response that is sent in chunks.
     private final class Flow implements ChunkConsumer {
         private final ChannelHandlerContext here;
         private final int id;
@@ -451,7 +454,7 @@ final class Http2StreamWriter implements DirectConnection {
             goOn();
         }
 
-        /// Has the next piece made if there is room for one.
+        /// Requests the next chunk if there is capacity for it.
         void goOn() {
             if (over || making) {
                 return;
@@ -460,9 +463,9 @@ final class Http2StreamWriter implements DirectConnection {
             if (stream == null || stream.isResetSent()) {
                 ended(id);
             } else if (!stream.isHeadersSent()) {
-                here.executor().execute(this::goOn); // gRPC has them under way
+                here.executor().execute(this::goOn); // grpc-java has yet to write the headers
             } else if (pieces == 0 || connection.encoder().flowController().isWritable(stream)) {
-                // To Netty no stream is writable when the client leaves enough unread on others: one piece always is.
+                // Unread data on other streams makes every stream unwritable, so one chunk is always allowed.
                 if (producing == MAX_PRODUCING) {
                     deferred.add(this);
                     return;
@@ -542,8 +545,8 @@ final class Http2StreamWriter implements DirectConnection {
             }
         }
 
-        /// Cuts off a client that has read nothing for too long, or takes too long in all: what it holds, of the
-        /// file or of the heap, others need.
+        /// Aborts the response if the client has stalled or is too slow overall, because the response pins a
+        /// read view of the backend or heap memory.
         private void look() {
             if (looksLeft-- == 0 || (++idleLooks > LOOKS && !making)) {
                 cutOff();

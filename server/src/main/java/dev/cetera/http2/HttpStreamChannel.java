@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpStreamChannel extends AbstractChannel {
     private static final ChannelMetadata METADATA = new ChannelMetadata(false, 16);
 
-    /// What HTTP/2 has its own ways for.
+    /// The connection-specific headers, which HTTP/2 forbids or replaces with pseudo-headers.
     private static final Set<String> OF_CONNECTIONS =
             Set.of("connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade", "host");
 
@@ -61,7 +61,9 @@ final class HttpStreamChannel extends AbstractChannel {
     private boolean writing;
     private boolean open = true;
 
-    /// @param handlers as behind the codec of an HTTP/1.1 connection
+    /// Creates the channel of one stream.
+    ///
+    /// @param handlers the handlers that would follow the codec on an HTTP/1.1 connection
     HttpStreamChannel(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
@@ -76,7 +78,7 @@ final class HttpStreamChannel extends AbstractChannel {
         handlers.forEach(pipeline()::addLast);
     }
 
-    // ---- what the connection says ----
+    // Inbound events from the connection
 
     void begin(Http2Headers headers, boolean last) throws Http2Exception {
         var request = request(headers);
@@ -114,21 +116,22 @@ final class HttpStreamChannel extends AbstractChannel {
         return Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, why);
     }
 
-    /// The bytes that have been taken at once; the others are given back when they are.
+    /// Queues a DATA frame. Returns 0 as the number of bytes processed, because they are returned to flow control
+    /// on delivery.
     int data(ByteBuf data, boolean last) {
         var content = data.readRetainedSlice(data.readableBytes());
         arrive(last ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content));
         return 0;
     }
 
-    /// Nobody here reads them.
+    /// Handles trailers, whose contents are ignored.
     void trailers(boolean last) {
         if (last) {
             arrive(LastHttpContent.EMPTY_LAST_CONTENT);
         }
     }
 
-    /// The stream is over.
+    /// Closes the channel after its stream has ended.
     void ended() {
         unsafe().close(voidPromise());
     }
@@ -175,7 +178,7 @@ final class HttpStreamChannel extends AbstractChannel {
         }
     }
 
-    // ---- what the handlers say ----
+    // Outbound operations from the pipeline
 
     @Override
     protected void doBeginRead() {
@@ -236,7 +239,7 @@ final class HttpStreamChannel extends AbstractChannel {
         return written;
     }
 
-    /// Through the connection's handler, which keeps what the other side had no window for.
+    /// Flushes through the connection handler, which also writes the data that flow control has queued.
     private void flushAll() {
         connection.flush(ctx);
     }
@@ -259,20 +262,20 @@ final class HttpStreamChannel extends AbstractChannel {
         arrived.forEach(ReferenceCountUtil::release);
         arrived.clear();
         var stream = connection.connection().stream(id);
-        // A stream that ended by itself may still be listed, and is none of ours any more.
+        // A stream that closed normally may still be registered, and must not be reset.
         if (stream != null
                 && stream.state() != Http2Stream.State.CLOSED
                 && ctx.channel().isActive()) {
-            // Whoever still sends what is answered in full shall read the answer (RFC 9113, 8.1).
+            // After a complete response, NO_ERROR lets a client that is still sending read it (RFC 9113, 8.1).
             var why = stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL ? Http2Error.NO_ERROR : Http2Error.CANCEL;
             var _ = connection.encoder().writeRstStream(ctx, id, why.code(), ctx.newPromise());
             flushAll();
-            // Netty would keep what waits for the stream until the client has taken this word, which may be never.
+            // Netty would keep the queued data until the client has read the reset, which may never happen.
             stream.close();
         }
     }
 
-    // ---- what a channel is ----
+    // Channel implementation
 
     @Override
     public ChannelConfig config() {

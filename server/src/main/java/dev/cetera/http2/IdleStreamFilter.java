@@ -10,7 +10,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 
 /// Makes Netty ignore RST_STREAM and WINDOW_UPDATE on a stream that was never opened, as etcd does. gRPC's C core sends
-/// the former for a call that is cancelled before its headers have left. Netty treats it as a connection error, which
+/// the former for a call that is cancelled before its headers are sent. Netty treats it as a connection error, which
 /// fails all other calls, and does so before any listener sees the frame. This filter therefore precedes the decoder
 /// and changes the frame's type to an unassigned one, which receivers must discard (RFC 9113, section 4.1).
 ///
@@ -68,7 +68,7 @@ public final class IdleStreamFilter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// Even identifiers belong to the server, which opens no streams.
+    /// Returns whether a stream was never opened. Even-numbered IDs belong to the server, which opens no streams.
     private boolean isIdle(int stream) {
         return stream > highestOpened || (stream != 0 && stream % 2 == 0);
     }

@@ -19,8 +19,8 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     private static final int MAX_STRIKES = 2;
     private static final int TYPE_OFFSET = 3;
 
-    /// After a response: one with which clients estimate the bandwidth, and, while calls are open, one that starts a
-    /// new interval.
+    /// The pings allowed after a response: one for the client's bandwidth estimate and, while calls are open, one
+    /// that starts a new interval.
     private static final int FREE_PINGS = 2;
 
     /// The minimum interval on a connection without calls.
@@ -28,7 +28,7 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
 
     private final long minIntervalNanos;
     private boolean watching;
-    /// Since the last response, up to [#FREE_PINGS].
+    /// The number of pings since the last response, capped at [#FREE_PINGS].
     private int pings;
 
     private long acceptedNanos;
@@ -41,8 +41,8 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
 
     /// Counts a ping.
     ///
-    /// @param ctx of the HTTP/2 handler
-    /// @throws Http2Exception if it is one too many
+    /// @param ctx the context of the HTTP/2 handler
+    /// @throws Http2Exception if the client has sent too many pings
     void onPing(ChannelHandlerContext ctx, boolean hasCalls) throws Http2Exception {
         if (!watching) {
             watching = true;
@@ -58,7 +58,7 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
         }
     }
 
-    /// No writer splits a frame header across buffers.
+    /// Scans outgoing frames for DATA and HEADERS. No writer splits a frame header across buffers.
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof ByteBuf out) {

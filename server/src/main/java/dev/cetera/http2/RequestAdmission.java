@@ -29,17 +29,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the connection's event loop.
 final class RequestAdmission {
-    /// The objects that hold one DATA frame in grpc-java.
+    /// The heap overhead of one DATA frame in grpc-java.
     private static final long FRAME_BYTES = 128;
 
-    /// The buffered bytes that a streaming call needs no reservation for, so that lease renewals are never refused.
+    /// The number of bytes that a streaming call may buffer without a reservation, so that lease renewals are never
+    /// refused.
     private static final long FREE_STREAM_BYTES = 2 << 10;
 
-    /// Refused streams stay open until the client ends them: Netty answers every frame in flight for a closed stream
-    /// with RST_STREAM, and too many of those close the connection. Beyond this number, the oldest is reset.
+    /// The maximum number of refused streams left open; beyond it, the oldest is reset. They stay open until the
+    /// client ends them, because Netty sends RST_STREAM for every in-flight frame of a closed stream, and too many
+    /// resets close the connection.
     private static final int MAX_DRAINING = 1024;
 
-    /// Trailers are not subject to flow control, so they accumulate for a client that does not read its socket.
+    /// The maximum number of unwritten bytes on a connection. Trailers are not subject to flow control, so they
+    /// accumulate for a client that does not read its socket.
     private static final long MAX_UNWRITTEN_BYTES = 16 << 20;
 
     private final ChannelHandlerContext ctx;
@@ -154,11 +157,11 @@ final class RequestAdmission {
         ctx.executor().execute(() -> sendRefusal(stream, call.delegated));
     }
 
-    /// Runs as a task of its own: after the writes that grpc-java has queued, and not while Netty decodes a frame of
-    /// the stream.
+    /// Sends the error for a refused call. Runs as a separate task, so that it follows the writes that grpc-java
+    /// has queued and does not run while Netty decodes a frame of the stream.
     ///
-    /// @param delegated whether grpc-java has the call. It may still write to it, which on a half-closed stream
-    ///     would be a connection error, so the stream is closed
+    /// @param delegated whether grpc-java has the call. If so, the stream is also reset, because a later write by
+    ///     grpc-java to a half-closed stream would be a connection error
     private void sendRefusal(int id, boolean delegated) {
         var stream = connection.connection().stream(id);
         if (stream == null) {
@@ -248,7 +251,7 @@ final class RequestAdmission {
             if (first && length >= Frames.PREFIX_BYTES) {
                 long announced = data.getUnsignedInt(data.readerIndex() + 1);
                 var budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
-                // A frame has up to 16 KiB, and its objects are less than 1/64 of that.
+                // A frame holds up to 16 KiB, and its heap overhead is less than 1/64 of that.
                 needed = Math.max(needed, budget.advance(HeapSize.ofArray(announced) + announced / 64));
             }
             return own.growTo(baseBytes + needed) && (kind == CallKind.SHORT || !endStream || own.pin());
@@ -271,7 +274,7 @@ final class RequestAdmission {
         }
     }
 
-    /// The data of one frame. Tells a streaming call when grpc-java has consumed it. Confined to the event loop.
+    /// The data of one frame. Notifies a streaming call when grpc-java has consumed it. Confined to the event loop.
     private static final class FrameCopy extends UnpooledHeapByteBuf {
         private final @Nullable Call streaming;
 

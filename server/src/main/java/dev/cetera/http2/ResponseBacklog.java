@@ -12,23 +12,23 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Confined to the connection's event loop, except for [#changed].
 final class ResponseBacklog {
-    /// Of answers that gRPC holds for one connection, beyond which its calls wait, and when all connections
-    /// together come to [#MANY_UNSENT].
+    /// The unsent bytes of one connection at which its calls are queued. The lower limit below applies once the
+    /// total of all connections reaches [#MANY_UNSENT].
     private static final long MOST_UNSENT = 4 << 20;
 
     private static final long FEW_UNSENT = 64 * 1024;
 
-    /// Of calls that wait on one connection, beyond which others are refused. Some thousand small ones, so that it
-    /// doesn't meet a client that has many calls under way and reads.
+    /// The bytes of queued calls on one connection above which further calls are refused. It allows several
+    /// thousand small calls, so that a busy client that does read is not affected.
     private static final long MOST_WAITING = 16 << 20;
 
-    /// The same when all connections together come to [#MANY_UNSENT].
+    /// The limit on queued bytes once the total of all connections reaches [#MANY_UNSENT].
     private static final long FEW_WAITING = 1 << 20;
 
-    /// Of a call that waits, beside its request.
+    /// The overhead of a queued call, in addition to its request.
     private static final long CALL_BYTES = 1024;
 
-    /// A quarter of what Netty may take.
+    /// The total for all connections at which the lower limits apply: a quarter of Netty's direct memory limit.
     private static final long MANY_UNSENT = Math.max(MOST_UNSENT, PlatformDependent.maxDirectMemory() / 4);
 
     private final AtomicLong allUnsent;
@@ -39,29 +39,31 @@ final class ResponseBacklog {
     /// A call that waits until there is capacity for its response.
     private record QueuedCall(ChunkedResponseSink.ScheduledCall call, long bytes) {}
 
-    /// @param allUnsent bytes of answers that gRPC holds for all connections
+    /// Creates the backlog of one connection.
+    ///
+    /// @param allUnsent the response bytes that grpc-java buffers for all connections
     ResponseBacklog(AtomicLong allUnsent) {
         this.allUnsent = allUnsent;
     }
 
-    /// So many bytes more, or less, are on the way. When they are less, [#goOn] is to follow.
+    /// Adjusts the number of unsent bytes. After a decrease, the caller must call [#goOn].
     void changed(int change) {
         long now = unsent.addAndGet(change);
-        // What every connection may have is not told to all of them: most answers leave at once, and would have all
-        // event loops write to one place.
+        // Only bytes above the per-connection allowance are added to the total. Most responses are sent immediately,
+        // and counting them would make all event loops contend on one counter.
         long more = Math.max(0, now - FEW_UNSENT) - Math.max(0, now - change - FEW_UNSENT);
         if (more != 0) {
             allUnsent.addAndGet(more);
         }
     }
 
-    /// Returns whether the unsent bytes are far above the level at which calls wait, with this connection among the
-    /// causes.
+    /// Returns whether the unsent bytes are far above the level at which calls are queued, and this connection
+    /// contributes to that.
     boolean isOverloaded() {
         return unsent.get() >= FEW_UNSENT && allUnsent.get() > MANY_UNSENT + MANY_UNSENT / 2;
     }
 
-    /// Gives those who wait their turn, as far as there is room.
+    /// Starts queued calls while there is capacity.
     void goOn() {
         while (!waiting.isEmpty() && hasRoom()) {
             var next = waiting.remove();
@@ -71,7 +73,7 @@ final class ResponseBacklog {
         }
     }
 
-    /// Has a call begin, at once or when it is its turn.
+    /// Starts a call, or queues it if there is no capacity.
     void add(ChunkedResponseSink.ScheduledCall call) {
         if (waiting.isEmpty() && hasRoom()) {
             call.begin();
@@ -80,8 +82,8 @@ final class ResponseBacklog {
         }
     }
 
-    /// What waits is in memory as answers are, and is counted with those of all connections. One call may always
-    /// wait, however large it is.
+    /// Queues a call, or refuses it if the queue is full. Queued requests use memory as responses do, and count
+    /// toward the total of all connections. An empty queue accepts a call of any size.
     private void makeWait(ChunkedResponseSink.ScheduledCall call) {
         long bytes = CALL_BYTES + call.bytes();
         long most = allUnsent.get() < MANY_UNSENT ? MOST_WAITING : FEW_WAITING;
@@ -94,7 +96,8 @@ final class ResponseBacklog {
         waiting.add(new QueuedCall(call, bytes));
     }
 
-    /// A connection on which nothing is unsent always has some, so whoever waits gets a turn.
+    /// Returns whether a call may start. This is always true for a connection with no unsent bytes, so queued calls
+    /// cannot starve.
     private boolean hasRoom() {
         long here = unsent.get();
         return here < FEW_UNSENT || (here < MOST_UNSENT && allUnsent.get() < MANY_UNSENT);

@@ -15,7 +15,7 @@ final class ResponseBatcher {
 
     private final EventExecutor loop;
     private final Queue<Runnable> ready = new ConcurrentLinkedQueue<>();
-    /// One object, so that a round knows it again.
+    /// A single instance, so that a [BatchScope] can deduplicate it.
     private final Runnable handOver = this::handOver;
 
     private ResponseBatcher(EventExecutor loop) {
@@ -31,8 +31,7 @@ final class ResponseBatcher {
         return there;
     }
 
-    /// Runs what sends something, on the event loop, when the caller's round is over. What one thread gives stays
-    /// in order.
+    /// Runs a send task on the event loop when the caller's batch ends. Tasks from one thread run in order.
     void add(Runnable sending) {
         ready.add(sending);
         if (Thread.currentThread() instanceof BatchScope batchScope) {
@@ -55,7 +54,7 @@ final class ResponseBatcher {
             }
         } finally {
             if (!ready.isEmpty()) {
-                handOver(); // one has failed, which is no matter for the others
+                handOver(); // a task threw; the remaining ones must still run
             }
         }
     }

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 /// browsers and `curl` also use HTTP/2, every other stream is a plain HTTP request and gets an [HttpStreamChannel].
 /// Cleartext HTTP/2 serves gRPC only. Confined to the connection's event loop.
 public final class StreamDemultiplexer extends Http2FrameListenerDecorator implements Http2StreamWriter.Calls {
-    /// Pages at once on one connection; gRPC's calls have no limit.
+    /// The maximum number of concurrent plain HTTP requests on one connection. It does not apply to gRPC calls.
     private static final int MAX_PAGES = 100;
 
-    /// Settings in a connection's life. Clients send them once, and some when they come to know the line
-    /// better.
+    /// The maximum number of SETTINGS frames per connection. Clients send one at the start, and some send more as
+    /// they estimate the bandwidth.
     private static final int MAX_SETTINGS = 10_000;
 
     private final GrpcHttp2ConnectionHandler connection;
@@ -48,12 +48,12 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private final Serves serves;
     private final PingPolicy pings;
 
-    /// Of the calls that grpc-java has, by [System#nanoTime]. It cancels an expired call asynchronously, and until then
-    /// would still deliver requests.
+    /// The deadlines of the calls that grpc-java handles, by [System#nanoTime]. grpc-java cancels an expired call
+    /// asynchronously, and would still deliver requests until then.
     private final IntObjectMap<Long> deadlines = new IntObjectHashMap<>();
 
     private int settingsRead;
-    /// From the first request on.
+    /// Null until the first request.
     private @Nullable DirectCalls direct;
 
     /// Null until the first request.
@@ -105,12 +105,12 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         return attributes.build();
     }
 
-    /// What calls can know of their connection.
+    /// Returns the connection attributes that calls expose.
     public Attributes attributes() {
         return attributes;
     }
 
-    /// Gives the client time for its settings, which come right behind the preface.
+    /// Starts the timeout for the client's SETTINGS frame, which must follow the preface.
     public void await(ChannelHandlerContext ctx) {
         settings.start(ctx);
     }
@@ -144,7 +144,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         if (begun != null) {
             begun.trailers(endStream);
         } else if (isExpired(streamId)) {
-            return; // trailers of a call that is over
+            return; // trailers of an expired call
         } else if (session == null || serves == Serves.GRPC || (serves == Serves.BOTH && isGrpc(headers))) {
             if (admission != null && !admission.admit(streamId, headers, endStream)) {
                 return;
@@ -164,7 +164,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         }
     }
 
-    /// Gives gRPC a stream that was taken for a direct call and turns out to be none.
+    /// Hands a stream over to grpc-java if the fast path had claimed it but cannot serve it.
     private void leaveToGrpc(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
         var headers = direct == null ? null : direct.giveUp(streamId);
         if (headers != null) {
@@ -172,7 +172,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         }
     }
 
-    /// Of priorities and padding it wants to know nothing.
+    /// Passes the headers to grpc-java, without priority and padding, which it ignores.
     private void tellGrpc(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream)
             throws Http2Exception {
         long timeoutNanos = GrpcRequestHeaders.timeoutNanos(headers);
@@ -248,7 +248,8 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         super.onRstStreamRead(ctx, streamId, errorCode);
     }
 
-    /// Counts the pings that etcd counts: none over TLS, where Go's HTTP server takes them. Netty has responded by now.
+    /// Applies the ping policy to cleartext connections only, as etcd does: over TLS, Go's HTTP server handles
+    /// pings. Netty has already sent the acknowledgment.
     @Override
     public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
         if (session == null) {
@@ -264,7 +265,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         }
     }
 
-    /// As if its client had said so.
+    /// Cancels a call as if its client had reset the stream.
     @Override
     public void forget(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
         if (direct != null && direct.ended(streamId)) {

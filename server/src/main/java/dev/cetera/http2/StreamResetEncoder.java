@@ -21,7 +21,8 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
         this.handler = handler;
     }
 
-    /// To be called when the handler is in its pipeline: there it begins to end streams by itself.
+    /// Installs the encoder. Must be called after the handler is added to its pipeline, because the handler then
+    /// installs itself as the lifecycle manager.
     public static void takeOver(Http2ConnectionHandler handler) {
         handler.encoder().lifecycleManager(new StreamResetEncoder(handler));
     }
@@ -36,7 +37,7 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
                 connection.remote().maxActiveStreams(Integer.MAX_VALUE);
                 var _ = connection.remote().createStream(streamId, false);
             } catch (Http2Exception ending) {
-                // The connection takes no more streams, and passes over what is sent on them.
+                // The connection accepts no more streams, and ignores frames on them.
             } finally {
                 connection.remote().maxActiveStreams(limit);
             }
@@ -65,9 +66,9 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
         return handler.goAway(ctx, lastStreamId, errorCode, debugData, promise);
     }
 
-    /// Passes over what is said of each piece of data that waited for a stream when it closed: who wrote them is
-    /// told by their promises. gRPC would take every one for a stream that had to be ended, and close the
-    /// connection after some thousands.
+    /// Ignores the error that Netty reports for each write still queued on a closed stream; the writers are
+    /// notified through their promises. grpc-java would count each as a stream reset, and close the connection
+    /// after a few thousand.
     @Override
     public void onError(ChannelHandlerContext ctx, boolean outbound, Throwable cause) {
         boolean isLeftOver = outbound

@@ -15,8 +15,8 @@ final class CallHeaders {
 
     private CallHeaders() {}
 
-    /// Who calls, and what is said with `Grpc-Metadata-`. Beside them only `Accept` goes on, because by it the
-    /// services know that a call came this way.
+    /// Returns the call's metadata: `Authorization` and the `Grpc-Metadata-` headers. `Accept` is also forwarded,
+    /// because the services use it to recognize gateway calls.
     static Metadata metadata(HttpHeaders headers) {
         var metadata = new Metadata();
         for (var header : headers) {
@@ -41,7 +41,7 @@ final class CallHeaders {
         }
     }
 
-    /// Nanoseconds that the call may take, null for as long as it likes.
+    /// Returns the call's timeout in nanoseconds, or null if it has none.
     static @Nullable Long timeoutNanos(HttpHeaders headers) throws MalformedRequestException {
         var text = headers.get(TIMEOUT, "");
         if (text.isEmpty()) {

@@ -21,7 +21,7 @@ enum Dialect {
     /// All paths from release 3.6, which uses grpc-gateway v2.
     V3_6;
 
-    /// The dialect of all paths at a release; null if it depends on the path.
+    /// Returns the dialect of all paths at a release, or null if it depends on the path.
     static @Nullable Dialect of(Version release) {
         if (Feature.GATEWAY_V2_RUNTIME.in(release)) {
             return V3_6;
@@ -39,7 +39,7 @@ enum Dialect {
         };
     }
 
-    /// The body of an error response.
+    /// Returns the body of an error response.
     String error(Status status) {
         var error = member("error", text(status));
         var message = member("message", text(status));
@@ -53,7 +53,7 @@ enum Dialect {
         return members.filter(member -> !member.isEmpty()).collect(Collectors.joining(",", "{", "}"));
     }
 
-    /// The last message of a stream that fails.
+    /// Returns the last message of a failed stream.
     String streamError(Status status) {
         if (this == V3_6) {
             return "{\"error\":" + error(status) + "}\n";
@@ -90,10 +90,10 @@ enum Dialect {
         return value.isEmpty() ? "" : "\"" + name + "\":" + GoJson.quote(value);
     }
 
-    /// `DeadlineExceeded` of `DEADLINE_EXCEEDED`
+    /// Returns Go's name for a status code, such as `DeadlineExceeded` for `DEADLINE_EXCEEDED`.
     private static String goName(Status.Code code) {
         if (code == Status.Code.CANCELLED) {
-            return "Canceled"; // spelled in the other way
+            return "Canceled"; // Go spells it with one L
         }
         var name = new StringBuilder();
         for (var word : code.name().split("_", -1)) {

@@ -11,12 +11,13 @@ import java.util.function.Supplier;
 
 /// The JSON gateway, which serves the gRPC methods as JSON over HTTP. Thread-safe.
 public final class Gateway {
-    /// Base64 makes four bytes of three, and there are names and blanks.
+    /// The JSON bytes allowed per protobuf byte. Base64 expands data by a third, and field names and whitespace add
+    /// to that.
     private static final int TEXT_PER_BYTE = 2;
 
     private static final int TEXT_MORE = 64 << 10;
 
-    /// For answers of transactions and deletions, and what streams tell: they are written from memory.
+    /// The share of the heap for responses that are buffered in full: those of transactions, deletes and streams.
     private static final double HEAP_SHARE = 0.125;
 
     private final CallContext callContext;
@@ -33,22 +34,24 @@ public final class Gateway {
     record CallContext(
             Channel calls, int maxTextBytes, long patienceMillis, ClientMemory memory, ResponseMemoryBudget answers) {}
 
-    /// @param calls           how the member's services are called
-    /// @param maxMessageBytes of a gRPC request
-    /// @param patienceMillis  in which the body of a call with one request must have come, and a client must read
-    ///     something
+    /// Creates a gateway with its own memory budgets.
+    ///
+    /// @param calls the channel to the member's services
+    /// @param maxMessageBytes the maximum size of a gRPC request
+    /// @param patienceMillis the timeout for receiving the body of a single-request call, and for a client that
+    ///     reads nothing
     public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis) {
         this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap());
     }
 
-    /// As above, with budgets that are shared with gRPC.
+    /// Creates a gateway that shares its request and stream budgets with gRPC.
     public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ClientMemory memory) {
         this(calls, maxMessageBytes, patienceMillis, memory, ResponseMemoryBudget.ofHeap(HEAP_SHARE));
     }
 
-    /// As above.
+    /// Creates a gateway with the given response budget.
     ///
-    /// @param answers for what has to be held until it is written
+    /// @param answers the memory budget for responses that are buffered until they are written
     Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ResponseMemoryBudget answers) {
         this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap(), answers);
     }
@@ -69,13 +72,14 @@ public final class Gateway {
         this.release = release;
     }
 
-    /// Returns this gateway with the errors and the parsing of the presented release, instead of those of 3.3.
+    /// Returns a copy of this gateway that parses requests and formats errors like the presented release instead of
+    /// 3.3.
     public Gateway presenting(Supplier<Version> presented) {
         return new Gateway(callContext, presented);
     }
 
-    /// For one connection, to stand between HTTP's codec and the pages. It takes one request at a time, and
-    /// passes on what is not the gateway's.
+    /// Returns a handler for one connection, to install between the HTTP codec and the router. It expects one
+    /// request at a time, and passes on requests for other paths.
     public ChannelHandler newHandler() {
         return new GatewayHandler(callContext, release);
     }

@@ -35,14 +35,15 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     private @Nullable Future<?> bodyDeadline;
     private @Nullable Future<?> deadline;
 
-    /// The JSON bytes of the messages that the service has not taken yet.
+    /// The JSON bytes of the messages that the service has not consumed yet.
     private long queuedBytes;
 
     private boolean noMore;
     private boolean paused;
-    /// Nothing more is answered.
+    /// Whether the response has ended or the client has disconnected.
     private boolean over;
-    /// Taken of what all answers may hold: for the part of the answer that came last, and for the one before it.
+    /// The bytes reserved from the response budget for the latest response chunk, and (next field) for the one
+    /// before it.
     private long held;
 
     private long heldBefore;
@@ -59,7 +60,9 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
                 new JsonResponse(ctx, route, responseSink, this::askForMore, this::over, callContext.patienceMillis());
     }
 
-    /// @param contentLength the announced length of the body; 0 if unknown
+    /// Admits the call and starts its timers.
+    ///
+    /// @param contentLength the declared length of the body; 0 if unknown
     void begin(HttpHeaders headers, long contentLength) {
         if (!memory.open(headers, contentLength)) {
             refuseForMemory();
@@ -90,12 +93,12 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         }
     }
 
-    /// Whether anything is done with the rest of the body.
+    /// Returns whether the call still accepts request content.
     boolean wantsMore() {
         return !noMore;
     }
 
-    // ---- the request ----
+    // Request
 
     void content(ByteBuf bytes, boolean last) {
         memory.received(bytes.readableBytes());
@@ -167,7 +170,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         return count;
     }
 
-    /// A stream goes on without what can't be read and all that follows it.
+    /// Handles a malformed message. A stream that has started is half-closed and ignores the rest of the body; any
+    /// other call fails.
     private void unreadable(MalformedRequestException why) {
         if (call != null) {
             noMore = true;
@@ -206,7 +210,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         return begun;
     }
 
-    /// Ends it, whether the call has begun or not.
+    /// Fails the request, and cancels the gRPC call if it has started.
     private void refuse(Status why) {
         noMore = true;
         splitter.discard();
@@ -219,14 +223,14 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         }
     }
 
-    // ---- the connection ----
+    // Connection events
 
-    /// Goes on writing, if there is anything to write.
+    /// Resumes writing the response, if any of it is pending.
     void pump() {
         jsonResponse.pump();
     }
 
-    /// The client is gone.
+    /// Cancels the call after the client has disconnected.
     void cut() {
         noMore = true;
         over();
@@ -254,10 +258,10 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
     }
 
     private void askForMore() {
-        callContext.answers().giveBack(heldBefore); // that part has been written
+        callContext.answers().giveBack(heldBefore); // that chunk has been written
         heldBefore = 0;
         if (route.answersMany()) {
-            letGo(); // the message before is out, and the next one may be long in coming
+            letGo(); // the last message is written, and the next may not come for a long time
         }
         if (call != null) {
             call.request(1);
@@ -274,12 +278,12 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
         if (paused) {
             paused = false;
             queuedBytes = 0;
-            boolean _ = memory.hold(splitter.capacity()); // it only shrinks
+            boolean _ = memory.hold(splitter.capacity()); // cannot fail, because the reservation only shrinks
             ctx.channel().config().setAutoRead(true);
         }
     }
 
-    // ---- the call, any thread ----
+    // Call events, on any thread
 
     @Override
     public void onReady() {
@@ -293,7 +297,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]> {
 
     @Override
     public void onMessage(byte[] message) {
-        // Before the hand-over, or the event loop's queue would hold any number of messages.
+        // Reserve before the handoff, or the event loop's queue could hold an unbounded number of messages.
         long bytes = message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
         if (callContext.answers().tryTake(bytes)) {
             ctx.executor().execute(() -> deliver(message, bytes));

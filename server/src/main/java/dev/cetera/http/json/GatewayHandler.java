@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Serves the gateway's paths on one connection and passes all other requests down the pipeline. Confined to the event
 /// loop.
 final class GatewayHandler extends ChannelInboundHandlerAdapter {
-    /// A client that sends all of a request before it reads the answer is to get to read it.
+    /// The maximum number of unwanted body bytes to discard, so that a client that sends its whole request before
+    /// reading still gets the response.
     private static final int MAX_PASSED_OVER = 8 << 20;
 
     private static final long HANG_UP_MILLIS = 500;
@@ -29,7 +30,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private @Nullable HttpResponseSink answer;
     private boolean passing;
 
-    /// Of the request's body, since nobody wants more of it.
+    /// The number of body bytes of the current request that have been discarded.
     private long passedOver;
 
     GatewayHandler(Gateway.CallContext callContext, Supplier<Version> release) {
@@ -123,12 +124,12 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// What comes after an answer is passed over, but not much of it; nor for long, which the time for the
-    /// next request sees to.
+    /// Passes body content to the call, or discards it if the call no longer needs it. Discarding is limited in
+    /// size here, and in time by the idle timeout.
     private void content(ChannelHandlerContext ctx, HttpContent content) {
         boolean last = content instanceof LastHttpContent;
         if (content.decoderResult().isFailure()) {
-            var _ = ctx.close(); // the body is no HTTP: nothing that follows can be understood
+            var _ = ctx.close(); // malformed HTTP; the rest of the stream cannot be parsed
             return;
         }
         if (gatewayCall != null && gatewayCall.wantsMore()) {
@@ -141,8 +142,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// Hangs up on a client that just goes on. Not at once: a connection that is closed with something unread
-    /// takes the answer with it that the client has not read.
+    /// Counts discarded bytes and disconnects a client that exceeds the limit. The close is delayed, because
+    /// closing with unread input resets the connection and the client could lose the response.
     private void passOver(ChannelHandlerContext ctx, int bytes) {
         boolean isEnough = passedOver > MAX_PASSED_OVER;
         passedOver += bytes;

@@ -12,7 +12,8 @@ import io.netty.handler.codec.http.HttpHeaders;
 /// The reservations of one gateway call, which come from the same budgets as those of gRPC calls. Confined to the event
 /// loop.
 final class GatewayMemory {
-    /// The buffered bytes that a streaming call needs no reservation for, so that lease renewals are never refused.
+    /// The number of bytes that a streaming call may buffer without a reservation, so that lease renewals are never
+    /// refused.
     private static final long FREE_STREAM_BYTES = 2 << 10;
 
     private final CallKind kind;
@@ -28,6 +29,8 @@ final class GatewayMemory {
 
     private long baseBytes;
 
+    /// Opens the reservations of a call.
+    ///
     /// @param onEviction see [MemoryBudget.Account#reserve]
     GatewayMemory(ClientMemory memory, Route<?> route, Runnable onEviction) {
         kind = CallKind.of(route.method().getFullMethodName());
@@ -80,7 +83,7 @@ final class GatewayMemory {
                 : CallOptions.DEFAULT.withOption(CallMemory.OPTION, own);
     }
 
-    /// Idempotent.
+    /// Releases all reservations. Idempotent.
     void close() {
         own.close();
         messages.close();

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 /// Writes one HTTP response with the headers that Go's server sends, in the same order: sorted by name, followed by the
 /// framing headers. Confined to the event loop.
 public final class HttpResponseSink implements ResponseSink {
-    /// What a call that was answered, or at least begun to be, is told by.
+    /// The header that shows that the service sent response headers for the call.
     static final String ANSWERED = "Grpc-Metadata-Content-Type";
 
     static final String TRAILER = "Grpc-Trailer-Content-Type";
@@ -50,7 +50,7 @@ public final class HttpResponseSink implements ResponseSink {
         this.keepAlive = chunked && HttpUtil.isKeepAlive(request);
     }
 
-    /// The client waits for a word before it sends the body.
+    /// Sends `100 Continue` to a client that waits for it before sending the body.
     public void goOn() {
         var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, ctx.alloc().buffer(0)));
@@ -81,7 +81,7 @@ public final class HttpResponseSink implements ResponseSink {
         end(response);
     }
 
-    /// A line that browsers shall not take for something else.
+    /// Sends a one-line plain text response, with MIME sniffing disabled.
     void text(int status, String line) {
         all(
                 status,
@@ -121,8 +121,8 @@ public final class HttpResponseSink implements ResponseSink {
         }
     }
 
-    /// The client has sent all of its request. Only then the connection may be closed, or the client would be
-    /// cut off from the answer.
+    /// Records that the whole request has been received. The connection must not close earlier, or the client could
+    /// lose the response.
     public void requestEnded() {
         received = true;
         if (!keepAlive && over) {

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 
 /// A cursor over text that is already known to be valid JSON. Confined to one thread.
 final class JsonCursor {
-    /// What Go calls the kinds of values.
+    /// The kinds of JSON values, named as in Go's error messages.
     enum Kind {
         OBJECT,
         ARRAY,
@@ -28,7 +28,7 @@ final class JsonCursor {
         return text[at];
     }
 
-    /// Of the value that comes next.
+    /// Returns the kind of the next value.
     Kind kind() {
         return switch (peek()) {
             case '{' -> Kind.OBJECT;
@@ -40,13 +40,13 @@ final class JsonCursor {
         };
     }
 
-    /// Goes into an object or an array.
+    /// Enters an object or an array.
     void enter() {
         peek();
         at++;
     }
 
-    /// Whether there is another member or element; leaves the object or array when there is none.
+    /// Returns whether another member or element follows. If not, exits the object or array.
     boolean more() {
         byte c = peek();
         boolean ends = c == '}' || c == ']';
@@ -56,7 +56,7 @@ final class JsonCursor {
         return !ends;
     }
 
-    /// Of a member, whose value comes next.
+    /// Reads the name of an object member and advances to its value.
     String name() {
         var name = string();
         peek();
@@ -70,7 +70,7 @@ final class JsonCursor {
         return value;
     }
 
-    /// A number, or what is between the quotes of a string, as it is written.
+    /// Reads a number, or the contents of a string without unescaping them.
     String raw() {
         int from = peek() == '"' ? at + 1 : at;
         boolean quoted = from > at;
@@ -127,7 +127,7 @@ final class JsonCursor {
         return unit;
     }
 
-    /// Passes over the value that comes next.
+    /// Skips the next value.
     void skip() {
         int depth = 0;
         do {

@@ -22,8 +22,10 @@ final class JsonMessageWriter {
     private boolean begun;
     private boolean over;
 
-    /// @param first part of the message as the services write it: fields in order, none twice, nothing that is a
-    ///     default
+    /// Creates a writer for one message.
+    ///
+    /// @param first the first chunk of the message, encoded as the services do: fields in order, without duplicates
+    ///     or default values
     JsonMessageWriter(Descriptor type, byte[] first) {
         fields = new Fields(type);
         in = reading(first);
@@ -35,7 +37,7 @@ final class JsonMessageWriter {
         return in;
     }
 
-    /// Goes on with the next part, when it [#isWaiting] for one.
+    /// Supplies the next chunk. Allowed only while [#isWaiting] is true.
     void add(byte[] part) {
         if (!isWaiting()) {
             throw new IllegalStateException("the previous chunk has not been written yet");
@@ -43,12 +45,12 @@ final class JsonMessageWriter {
         in = reading(part);
     }
 
-    /// That was the last part.
+    /// Marks the current chunk as the last one.
     void complete() {
         complete = true;
     }
 
-    /// Whether it can't go on without another part.
+    /// Returns whether the writer needs another chunk to continue.
     boolean isWaiting() {
         try {
             return !complete && in.isAtEnd();
@@ -65,7 +67,7 @@ final class JsonMessageWriter {
         return over;
     }
 
-    /// Writes the next field; the last time, the end.
+    /// Writes the next field, or the closing brace if no field is left.
     void writeNext(ByteBuf out) {
         begun = true;
         try {
@@ -75,7 +77,7 @@ final class JsonMessageWriter {
         }
     }
 
-    /// One object. Confined.
+    /// Writes the fields of one JSON object. Confined to one thread.
     private static final class Fields {
         private final Descriptor type;
         private boolean begun;
@@ -85,7 +87,7 @@ final class JsonMessageWriter {
             this.type = type;
         }
 
-        /// False when it wrote the end.
+        /// Writes the next field and returns true, or closes the object and returns false.
         boolean writeNext(CodedInputStream in, ByteBuf out) throws IOException {
             int tag = in.readTag();
             if (tag == 0) {

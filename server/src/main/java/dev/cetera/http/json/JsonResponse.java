@@ -19,15 +19,16 @@ import org.jspecify.annotations.Nullable;
 /// A client that reads nothing for too long is disconnected, because it may pin a read view of the store or a large
 /// part of the heap. Confined to the event loop.
 final class JsonResponse {
-    /// Up to here Go's server knows the length of an answer before it has to begin.
+    /// The largest response that Go's server buffers in full and sends with a `Content-Length`.
     private static final int MAX_WITH_LENGTH = 2048;
 
     private static final int PIECE = 32 << 10;
 
-    /// Of a stream. Each piece is a chunk, and some clients take a chunk for a message, as it is from Go's server.
+    /// The maximum chunk size of a stream. It is large because some clients treat each HTTP chunk as one message,
+    /// as Go's server sends them.
     private static final int PIECE_OF_STREAM = 8 << 20;
 
-    /// That a client takes in a millisecond at least: how much of a piece has left can't be seen.
+    /// The lowest read rate assumed for a client, in bytes per millisecond. Progress within a chunk cannot be observed.
     private static final int SLOWEST_BYTES = 16;
 
     private final ChannelHandlerContext ctx;
@@ -37,29 +38,31 @@ final class JsonResponse {
     private final Runnable over;
     private final long patienceMillis;
 
-    /// [#pump] is at work, and what it writes may call it again.
+    /// Whether [#pump] is running. Its writes may call it reentrantly.
     private boolean pumping;
 
     /// The message that is being written.
     private @Nullable JsonMessageWriter writing;
 
-    /// Of a call that answers once, until it is sure that it counts: by the end, or by another part behind it.
+    /// The latest chunk of a unary response. It is held back until another chunk follows or the call succeeds.
     private byte @Nullable [] last;
 
     private @Nullable Future<?> patience;
 
-    /// For the piece that was sent last, beside the patience with a client that reads nothing.
+    /// The time allowed for reading the latest chunk, in addition to the write timeout.
     private long pieceMillis;
 
     private @Nullable Status end;
-    /// Ours, and not the service's.
+    /// A status set by the gateway, which overrides the service's.
     private @Nullable Status ownEnd;
-    /// The service has begun to answer.
+    /// Whether the service has sent its response headers.
     private boolean answered;
 
-    /// @param askForMore for the next message
-    /// @param over       told once, when nothing more will be written
-    /// @param patienceMillis for a client that reads nothing
+    /// Creates the response of one call.
+    ///
+    /// @param askForMore requests the next message
+    /// @param over run once, when nothing more will be written
+    /// @param patienceMillis the timeout for a client that reads nothing
     JsonResponse(
             ChannelHandlerContext ctx,
             Route<?> route,
@@ -75,7 +78,7 @@ final class JsonResponse {
         this.patienceMillis = patienceMillis;
     }
 
-    /// Answers before there is a call.
+    /// Sends an error response that does not come from the service.
     void refuse(Status why) {
         if (!responseSink.isOver()) {
             responseSink.all(
@@ -86,7 +89,7 @@ final class JsonResponse {
         }
     }
 
-    /// However the call ends from now on, this is the reason.
+    /// Overrides the status with which the call will end.
     void endWith(Status why) {
         ownEnd = why;
     }
@@ -128,9 +131,9 @@ final class JsonResponse {
         pump();
     }
 
-    /// Writes as much as the connection takes. Netty says from within a write that the connection is full or has
-    /// room again; what was written then would get into the middle of that write. Nothing is missed by passing
-    /// over it: whoever is writing looks again after each piece.
+    /// Writes for as long as the connection is writable. Reentrant calls are ignored: Netty reports writability
+    /// changes from within a write, and a nested write would interleave with it. No event is lost, because the loop
+    /// checks again after each chunk.
     void pump() {
         if (pumping) {
             return;
@@ -152,7 +155,7 @@ final class JsonResponse {
         }
     }
 
-    /// Takes up what may be written next, if there is anything. What came last may be once the call has ended well.
+    /// Returns whether there is data to write. The held-back chunk becomes writable once the call has succeeded.
     private boolean takeUp() {
         if (writing != null && !writing.isWaiting()) {
             return true;
@@ -167,7 +170,7 @@ final class JsonResponse {
         return true;
     }
 
-    /// The client is gone: nothing is kept for it.
+    /// Releases the buffered response after the client has disconnected.
     void drop() {
         writing = null;
         last = null;
@@ -186,8 +189,8 @@ final class JsonResponse {
         }
     }
 
-    /// What a stream tells keeps its place when it is written, until the connection has taken it: it is in memory
-    /// for as long, and only then the next message is asked for.
+    /// Writes the next chunk of a message. A streamed message stays current until the connection is writable again,
+    /// because it occupies memory until then; only then is the next message requested.
     private void write(JsonMessageWriter message) {
         if (message.isOver()) {
             writing = null;
@@ -207,7 +210,7 @@ final class JsonResponse {
             }
         } catch (RuntimeException | Error broken) {
             out.release();
-            var _ = ctx.close(); // amid a field: nothing can follow
+            var _ = ctx.close(); // a field is half written, so the response cannot continue
             throw broken;
         }
         if (!message.isOver()) {
@@ -257,7 +260,7 @@ final class JsonResponse {
         } else if (route.answersMany()) {
             failInStream(status);
         } else if (responseSink.isBegun()) {
-            cutOff(); // amid the object: only so the client sees that it is not whole
+            cutOff(); // in mid-object, only a disconnect shows that the response is incomplete
         } else if (ownEnd != null) {
             refuse(status);
             return;

@@ -10,14 +10,16 @@ final class JsonSplitter {
     private final int limit;
     private byte[] value = new byte[0];
     private int size;
-    /// Before the value. They are not kept, but nobody may send them for ever.
+    /// The number of whitespace bytes before the value. They are not stored, but count toward the limit.
     private int blanks;
     private int depth;
     private boolean inString;
     private boolean escaped;
     private boolean scalar;
 
-    /// @param limit most bytes of one value
+    /// Creates a splitter.
+    ///
+    /// @param limit the maximum size of one value, in bytes
     JsonSplitter(int limit) {
         this.limit = limit;
     }
@@ -27,25 +29,25 @@ final class JsonSplitter {
         return value.length;
     }
 
-    /// Frees the buffer of a value that is no longer wanted.
+    /// Discards the partial value and frees its buffer.
     void discard() {
         value = new byte[0];
         size = 0;
     }
 
-    /// Bytes of the value so far, with what came before it.
+    /// Returns the length of the value so far, including leading whitespace.
     int length() {
         return size + blanks;
     }
 
-    /// Whether the value has become longer than it may be.
+    /// Returns whether the value exceeds the limit.
     boolean isOverfull() {
         return length() > limit;
     }
 
-    /// Takes from `in` up to the end of a value.
+    /// Consumes `in` up to the end of a value.
     ///
-    /// @return the value, or null when it has not ended, or is too long
+    /// @return the value, or null if it is incomplete or too long
     byte @Nullable [] next(ByteBuf in) {
         while (in.isReadable() && !isOverfull()) {
             byte c = in.readByte();
@@ -65,7 +67,7 @@ final class JsonSplitter {
         return null;
     }
 
-    /// What has come of a value that will not go on.
+    /// Returns the partial value at the end of the input, or null if there is none.
     byte @Nullable [] rest() {
         return size == 0 ? null : take();
     }
@@ -77,7 +79,7 @@ final class JsonSplitter {
         value[size++] = c;
     }
 
-    /// Whether a value ends with this byte of it.
+    /// Updates the scanner state with a byte, and returns whether that byte ends the value.
     private boolean ends(byte c) {
         if (inString) {
             inString = escaped || c != '"';

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Validates JSON syntax and reports errors with the messages of Go's parser, which etcd's clients receive. Nesting
 /// costs one bit per level and uses no recursion. Confined to one thread.
 public final class JsonSyntax {
-    /// Values within each other, as many as Go takes.
+    /// The maximum nesting depth, as in Go's parser.
     private static final int MAX_DEPTH = 10_000;
 
     private final byte[] text;
@@ -40,17 +40,17 @@ public final class JsonSyntax {
         }
     }
 
-    /// Passes over one value and the blanks before it.
+    /// Validates one value, after any leading whitespace.
     ///
-    /// @param endEarly what is said when the text ends within the value
-    /// @return where the value ends
+    /// @param endEarly the error message for input that ends within the value
+    /// @return the offset after the value
     static int pass(byte[] text, int from, int end, String endEarly) throws MalformedRequestException {
         var syntax = new JsonSyntax(text, from, end, endEarly);
         syntax.value();
         return syntax.at;
     }
 
-    /// Where the next byte is that is no blank.
+    /// Returns the offset of the next non-whitespace byte.
     static int afterBlanks(byte[] text, int from, int end) {
         int at = from;
         while (at < end && isBlank(text[at])) {
@@ -69,7 +69,7 @@ public final class JsonSyntax {
         } while (depth > 0 && goesOn());
     }
 
-    /// Passes over a value, or only into it when another one follows within.
+    /// Consumes a scalar or an empty container, first entering any non-empty containers that start here.
     private void begin() throws MalformedRequestException {
         while (true) {
             switch (next()) {
@@ -103,7 +103,7 @@ public final class JsonSyntax {
         }
     }
 
-    /// After a value within another: whether one more follows. Passes over the ends of all that end here.
+    /// Consumes the closing brackets after a nested value, and returns whether another value follows.
     private boolean goesOn() throws MalformedRequestException {
         while (depth > 0) {
             byte c = next();
@@ -221,13 +221,13 @@ public final class JsonSyntax {
         return c >= '0' && c <= '9';
     }
 
-    /// The next byte that is no blank.
+    /// Skips whitespace and returns the next byte.
     private byte next() throws MalformedRequestException {
         at = afterBlanks(text, at, end);
         return here();
     }
 
-    /// The same, where the end of the text is no matter yet.
+    /// Skips whitespace and returns the next byte, or -1 at the end of the input.
     private int peek() {
         at = afterBlanks(text, at, end);
         return at < end ? text[at] : -1;

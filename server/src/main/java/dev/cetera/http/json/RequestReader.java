@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
 /// original or camel-case field names, bare or quoted numbers, enums by name or number, and bytes as Base64 or as an
 /// array. Unknown fields are ignored, and the last of several values for a field wins. Immutable.
 final class RequestReader {
-    /// Messages within each other, as many as the services take.
+    /// The maximum nesting depth of messages, the same as in the gRPC services.
     private static final int MAX_DEPTH = 100;
 
     private static final Map<Descriptor, Map<String, FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
-    /// Strings in etcd 3.3, bytes from 3.4 on, the same on the wire.
+    /// The fields that are strings in etcd 3.3 and bytes from 3.4 on. The wire format is the same.
     private static final Set<String> ONCE_STRINGS = Set.of(
             "etcdserverpb.AuthRoleRevokePermissionRequest.key",
             "etcdserverpb.AuthRoleRevokePermissionRequest.range_end");
 
-    /// Bounds the work for one number.
+    /// Limits the cost of parsing one number.
     private static final int MAX_NUMBER_CHARS = 64;
 
     private final Dialect dialect;
@@ -42,12 +42,12 @@ final class RequestReader {
         this.dialect = dialect;
     }
 
-    /// Reads the one value that a text is.
+    /// Parses a single JSON value into a message of the same type as `empty`.
     <M extends Message> M read(byte[] text, M empty) throws MalformedRequestException {
         JsonSyntax.pass(text, 0, text.length, "unexpected EOF");
         var builder = empty.newBuilderForType();
         message(new JsonCursor(text, 0), builder, 0);
-        @SuppressWarnings("unchecked") // a message's builder builds its like
+        @SuppressWarnings("unchecked") // a message's builder builds the same type
         var read = (M) builder.build();
         return read;
     }
@@ -131,7 +131,7 @@ final class RequestReader {
         };
     }
 
-    /// Null for JSON's null.
+    /// Reads a field value. Returns null for JSON null.
     private @Nullable Object value(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth)
             throws MalformedRequestException {
         return switch (field.getType()) {
@@ -205,7 +205,7 @@ final class RequestReader {
         return ByteString.copyFrom(out.toByteArray());
     }
 
-    /// Nothing but null may stand there.
+    /// Consumes a JSON null, and throws a type error for any other value.
     private static void onlyNull(JsonCursor in, Kind kind, String type) throws MalformedRequestException {
         if (kind != Kind.NULL) {
             throw unfit(kind, type);
@@ -231,7 +231,7 @@ final class RequestReader {
         };
     }
 
-    /// Writes a whole number such as `30.0` or `1e+15` in plain digits.
+    /// Converts a whole number such as `30.0` or `1e+15` to plain digits.
     private static String plainInteger(String text, String type) throws MalformedRequestException {
         if (text.length() > MAX_NUMBER_CHARS) {
             return text;
@@ -245,7 +245,8 @@ final class RequestReader {
         }
     }
 
-    /// Digits, for certain; null for JSON's null. In quotes may stand whatever is JSON.
+    /// Returns the text of a bare or quoted number, or null for JSON null. The contents of a quoted value are
+    /// parsed as JSON.
     private static @Nullable String numeral(JsonCursor in, String type) throws MalformedRequestException {
         if (in.kind() != Kind.STRING) {
             return bareNumeral(in, type);
@@ -288,7 +289,7 @@ final class RequestReader {
         throw unfit(text, type);
     }
 
-    /// An integer of few digits: a huge one costs nothing.
+    /// Rejects a number that is too long for a 64-bit integer, before any time is spent on parsing it.
     private static String digits(String text, String type) throws MalformedRequestException {
         if (text.length() > 20) {
             throw unfit(text.length() > 64 ? text.substring(0, 64) + "..." : text, type);
@@ -296,12 +297,12 @@ final class RequestReader {
         return text;
     }
 
-    /// Converts the URL alphabet and adds missing padding.
+    /// Converts URL-safe Base64 to the standard alphabet and adds missing padding.
     private static String standardBase64(String text) {
         return text.replace('-', '+').replace('_', '/') + (text.contains("=") ? "" : "=".repeat(-text.length() & 3));
     }
 
-    /// Null for JSON's null, and from 3.6 for an unknown name.
+    /// Reads an enum value. Returns null for JSON null and, from release 3.6, for an unknown name.
     private @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type)
             throws MalformedRequestException {
         var name = goName(type);
@@ -324,7 +325,7 @@ final class RequestReader {
                         .intValue());
     }
 
-    /// `etcdserverpb.RangeRequest_SortOrder`
+    /// Returns the Go name of a type, such as `etcdserverpb.RangeRequest_SortOrder`.
     private static String goName(GenericDescriptor type) {
         var inPackage = type.getFile().getPackage();
         var fullName = type.getFullName();

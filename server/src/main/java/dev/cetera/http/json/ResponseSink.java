@@ -11,17 +11,17 @@ sealed interface ResponseSink permits HttpResponseSink, WebSocketResponseSink {
 
     boolean isOver();
 
-    /// Answers at once and in full.
+    /// Sends a complete response.
     void all(int status, Map<String, String> headers, ByteBuf body);
 
     default void all(int status, Map<String, String> headers, String body) {
         all(status, headers, Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
     }
 
-    /// Begins an answer of unknown length.
+    /// Starts a response of unknown length.
     void begin(int status, Map<String, String> headers);
 
-    /// A new line is found at the end of a piece only.
+    /// Writes a chunk of the body. A newline may appear only at the end of a chunk.
     void piece(ByteBuf bytes);
 
     void end(Map<String, String> trailers);

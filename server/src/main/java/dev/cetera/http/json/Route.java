@@ -16,7 +16,9 @@ import java.util.Objects;
 /// @param <Q> the request type
 record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, Descriptor answer, Dialect dialect) {
 
-    /// @param generated a method as its stubs know it
+    /// Returns the route to a gRPC method.
+    ///
+    /// @param generated the method's descriptor from the generated stubs
     static <Q extends Message, A extends Message> Route<Q> to(MethodDescriptor<Q, A> generated, Dialect dialect) {
         var method = generated.toBuilder(generated.getRequestMarshaller(), InProcessChannel.BYTES)
                 .build();

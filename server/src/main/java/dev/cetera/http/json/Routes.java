@@ -24,12 +24,12 @@ final class Routes {
 
     private Routes() {}
 
-    /// Whether a path is the gateway's, be there a method behind it or not.
+    /// Returns whether a path is under a gateway prefix, even if it maps to no method.
     static boolean covers(String path) {
         return path.startsWith(BETA) || path.startsWith(ALPHA) || path.startsWith(V3);
     }
 
-    /// Where the gateway is, for who calls it by its bare name; null for other paths.
+    /// Returns the redirect target for a gateway prefix without its trailing slash, or null for any other path.
     static @Nullable String moved(String path) {
         return path.equals("/v3beta") || path.equals("/v3") ? path + "/" : null;
     }
@@ -38,7 +38,7 @@ final class Routes {
         return ALL.get(path.startsWith(ALPHA) ? BETA + path.substring(ALPHA.length()) : path);
     }
 
-    /// As above, at a release that serves the older prefixes as `/v3`.
+    /// Returns the route of a path at a release that treats the older prefixes as aliases of `/v3`.
     static @Nullable Route<?> at(String path, Dialect dialect) {
         var route = ALL.get(V3 + path.substring(path.indexOf('/', 1) + 1));
         return route == null ? null : route.in(dialect);

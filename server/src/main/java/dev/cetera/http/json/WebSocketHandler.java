@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// body, and each line of the response is sent as one message. Permanently replaces the gateway's handler on its
 /// connection. Confined to the event loop.
 final class WebSocketHandler extends ChannelInboundHandlerAdapter {
-    /// A frame is held whole. A message may be of any number of them.
+    /// The maximum frame size, because a frame is buffered in full. A message may span any number of frames.
     private static final int MAX_FRAME = 64 << 10;
 
     private static final String VERSION = "13";
@@ -41,23 +41,25 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     private final HttpRequest request;
     private @Nullable GatewayCall<?> gatewayCall;
 
-    /// The last ping, until the connection takes the answer.
+    /// The latest ping, kept until the connection is writable for its pong.
     private @Nullable PingWebSocketFrame ping;
 
-    /// @param request that [#isAskedFor] and [#canBe]
+    /// Creates the handler for an upgrade request.
+    ///
+    /// @param request a request that satisfies [#isAskedFor] and [#canBe]
     WebSocketHandler(Gateway.CallContext callContext, Route<?> route, HttpRequest request) {
         this.callContext = callContext;
         this.route = route;
         this.request = request;
     }
 
-    /// Whether the client would like to go on with a web socket.
+    /// Returns whether the client requests a WebSocket upgrade.
     static boolean isAskedFor(HttpRequest request) {
         return request.headers().containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)
                 && request.headers().containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true);
     }
 
-    /// Whether it may have one: not over HTTP/2, and of the one version that there is.
+    /// Returns whether the upgrade is possible: a GET over HTTP/1.x, with a key and WebSocket version 13.
     static boolean canBe(ChannelHandlerContext ctx, HttpRequest request) {
         return ctx.pipeline().get(HttpServerCodec.class) != null
                 && request.method().equals(HttpMethod.GET)
@@ -93,8 +95,8 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
         return request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, "");
     }
 
-    /// Browsers let pages set nothing but the protocol, and send cookies by themselves. `Accept` says to the
-    /// services that the call came through a gateway.
+    /// Returns the call's headers. The token comes from the subprotocol or a cookie, because browsers cannot set
+    /// other headers on a WebSocket. `Accept` marks the call as a gateway call for the services.
     private HttpHeaders headers() {
         var headers = DefaultHttpHeadersFactory.headersFactory().newHeaders();
         headers.set(HttpHeaderNames.ACCEPT, "*/*");
@@ -125,16 +127,16 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
                 case WebSocketFrame frame -> payload(frame);
                 case HttpObject ahead
                 when ahead.decoderResult().isFailure() -> {
-                    var _ = ctx.close(); // it did not wait for the answer
+                    var _ = ctx.close(); // the client sent frames before the handshake response
                 }
-                default -> {} // the end of the request that asked for the socket
+                default -> {} // the end of the upgrade request
             }
         } finally {
             ReferenceCountUtil.release(message);
         }
     }
 
-    /// Of the pings that come before a client reads an answer only the last one needs any (RFC 6455, 5.5.3).
+    /// Replies to the latest ping if the connection is writable. Earlier pending pings need no pong (RFC 6455, 5.5.3).
     private void pong(ChannelHandlerContext ctx) {
         var last = ping;
         if (last != null && ctx.channel().isWritable()) {
@@ -143,7 +145,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// What comes after the one message of a call that takes one is passed over.
+    /// Passes a data frame to the call. A single-request call ignores everything after its first message.
     private void payload(WebSocketFrame frame) {
         take(frame.content());
         if (frame.isFinalFragment()) {

@@ -16,7 +16,7 @@ final class WebSocketResponseSink implements ResponseSink {
     private boolean begun;
     private boolean over;
 
-    /// A part of a line is out.
+    /// Whether part of a line has been sent, so that the next frame is a continuation.
     private boolean inLine;
 
     WebSocketResponseSink(ChannelHandlerContext ctx) {

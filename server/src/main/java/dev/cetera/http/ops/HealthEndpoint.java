@@ -85,7 +85,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
         return Response.error(503, body(false, reason));
     }
 
-    /// The read and the clock race; the first one replies.
+    /// A linearizable read that races with the timeout. The first to finish sends the response.
     private final class Check implements Callback<Long> {
         private final Consumer<Response> reply;
         private final AtomicBoolean replied = new AtomicBoolean();

@@ -40,8 +40,8 @@ record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
         return Response.of(204, Response.JSON, "");
     }
 
-    /// The `Level` of the first value in a text, as Go reads it: its name in any case, and empty when nothing is
-    /// said of it. Null for what is no such value.
+    /// Returns the `Level` field of the first JSON value, matching the name case-insensitively as Go does. Returns
+    /// "" if the field is absent, and null if the JSON is malformed or has the wrong type.
     private static @Nullable String level(String json) {
         if (json.isBlank()) {
             return null;

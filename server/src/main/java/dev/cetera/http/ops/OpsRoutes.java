@@ -13,13 +13,13 @@ import java.util.function.Consumer;
 public final class OpsRoutes {
     private OpsRoutes() {}
 
-    /// The routes of `--listen-metrics-urls`.
+    /// Returns the routes of `--listen-metrics-urls`.
     public static HttpRouter metrics(Node node, Metrics metrics) {
         return new HttpRouter(ProbeEndpoint.routes(node, metrics))
                 .with(Map.of("/health", new HealthEndpoint(node, metrics), "/metrics", prometheus(metrics.registry())));
     }
 
-    /// The routes of the client port, which include those of [#metrics].
+    /// Returns the routes of the client port, which include those of [#metrics].
     public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
         return metrics(node, metrics)
                 .with(Map.of(

@@ -63,7 +63,7 @@ final class PprofEndpoint implements Handler {
         }
     }
 
-    /// The program and its arguments.
+    /// Returns the program and its arguments.
     static List<String> commandLine() {
         var process = ProcessHandle.current().info();
         var words = new java.util.ArrayList<String>();
@@ -82,7 +82,7 @@ final class PprofEndpoint implements Handler {
         return collect ? diagnose("gcClassHistogram") : diagnose("gcClassHistogram", "-all");
     }
 
-    /// Asks the JVM as `jcmd` would.
+    /// Runs a JVM diagnostic command, as `jcmd` does.
     private static String diagnose(String command, String... arguments) throws JMException {
         var answer = ManagementFactory.getPlatformMBeanServer()
                 .invoke(

@@ -41,7 +41,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     private final String type;
     private final List<Check> checks;
 
-    /// Whether this is the path of one check, which runs regardless of `exclude` and of the release.
+    /// Whether this endpoint serves a single check, which runs regardless of `exclude` and of the release.
     private final boolean single;
 
     private ProbeEndpoint(Node node, Metrics metrics, String type, List<Check> checks, boolean single) {
@@ -52,8 +52,8 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         this.single = single;
     }
 
-    /// Both probes and a path for each of their checks. `/livez` does not depend on other members, because restarting
-    /// this one does not bring them back.
+    /// Returns the routes of both probes and of each of their checks. `/livez` does not depend on other members,
+    /// because restarting this one does not bring them back.
     static Map<String, HttpRouter.Handler> routes(Node node, Metrics metrics) {
         var routes = new HashMap<String, HttpRouter.Handler>();
         Map.of("livez", List.of(Check.SERIALIZABLE_READ), "readyz", List.of(Check.values()))
@@ -95,7 +95,9 @@ final class ProbeEndpoint implements HttpRouter.Handler {
         });
     }
 
-    /// @param unread why no linearizable read got through, if one was tried
+    /// Evaluates the checks and returns the response.
+    ///
+    /// @param unread the error of the linearizable read, or null if it succeeded or was not attempted
     private Response reply(Request request, List<Check> asked, @Nullable Refusal unread) {
         var found = new ArrayList<String>();
         boolean passed = true;

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// `/version`: the release of this member and the version of its cluster. Thread-safe.
+/// Serves `/version`: the release of this member and the version of its cluster. Thread-safe.
 public final class VersionEndpoint implements HttpRouter.Handler {
     private static final String UNDECIDED = "not_decided";
     private static final String PROGRAM = ",\"program\":\"cetera\"";
@@ -31,7 +31,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
         return new VersionEndpoint(node::release, node::clusterVersion, () -> "");
     }
 
-    /// For the peer port.
+    /// Returns the endpoint for the peer port.
     ///
     /// @param certificateRejection why peers that require a certificate would reject this member's, or empty
     public static VersionEndpoint forPeers(Node node, Supplier<String> certificateRejection) {
@@ -49,7 +49,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
                 + (etcd == null ? "" : ",\"peersEtcd\":\"" + etcd.text() + "\"");
     }
 
-    /// For a member that has not opened its data directory yet.
+    /// Returns the endpoint for a member that has not opened its data directory yet.
     public static VersionEndpoint undecided(Supplier<Version> release) {
         return new VersionEndpoint(release, () -> UNDECIDED, () -> PROGRAM);
     }

@@ -38,6 +38,8 @@ final class AccessControl {
         this.explicitlyEnabled = explicitlyEnabled;
     }
 
+    /// Requires permission to access a key.
+    ///
     /// @param key the path after `/v2/keys`, as it was sent
     CompletableFuture<Void> requireKey(V2Call call, String key, boolean recursive) {
         if (!keys.isEnabled()) {
@@ -56,7 +58,8 @@ final class AccessControl {
         return Reply.error(new V2Error(V2Error.Code.UNAUTHORIZED, cause, 0));
     }
 
-    /// For users, roles and the switch. A closed store also refuses them, or anyone could open it by enabling v2 auth.
+    /// Requires permission to manage users and roles, or to enable and disable auth. A closed store rejects these
+    /// requests too, or any client could open it by enabling v2 auth.
     CompletableFuture<Void> requireAdministrator(V2Call call) {
         return isClosed() && !keys.isEnabled() ? closed(Reply.message(401, CLOSED)) : requireRoot(call);
     }
@@ -76,7 +79,8 @@ final class AccessControl {
         return !explicitlyEnabled && node.asksWho();
     }
 
-    /// Clients try the next member only after a 5xx, and an etcd member of the cluster would serve them.
+    /// Rejects a request to the closed store. With several members the status is 503: clients fail over only after
+    /// a 5xx, and an etcd member of the cluster would serve them.
     private CompletableFuture<Void> closed(Reply reply) {
         if (warned.compareAndSet(false, true)) {
             LOG.warning("refused a v2 request: " + CLOSED);

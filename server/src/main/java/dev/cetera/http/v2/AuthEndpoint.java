@@ -4,7 +4,8 @@ import dev.cetera.golang.GoStrconv;
 import dev.cetera.logs.Log;
 import java.util.concurrent.CompletableFuture;
 
-/// Serves `/v2/auth` to an authorized caller: the switch, and the methods that users and roles share. Thread-safe.
+/// Serves `/v2/auth` to an authorized caller: enabling and disabling auth, and the methods that users and roles share.
+/// Thread-safe.
 final class AuthEndpoint {
     /// The users or the roles. Errors are thrown as [V2Exception].
     interface Collection {
@@ -29,7 +30,9 @@ final class AuthEndpoint {
         this.roles = roles;
     }
 
-    /// @param name empty for the list
+    /// Serves a request for users or roles.
+    ///
+    /// @param name the user or role name, or empty to list all
     static CompletableFuture<Reply> serve(V2Call call, Collection collection, String name) {
         if (call.isRead()) {
             var json = name.isEmpty() ? collection.list() : collection.get(name);

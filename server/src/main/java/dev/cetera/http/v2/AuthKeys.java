@@ -23,7 +23,7 @@ final class AuthKeys {
     static final String USERS = V2Store.AUTH + "/users/";
     static final String ROLES = V2Store.AUTH + "/roles/";
 
-    /// Of an update that keeps losing to concurrent ones.
+    /// The maximum number of attempts for an update that conflicts with concurrent ones.
     private static final int MAX_ATTEMPTS = 16;
 
     private final Node node;
@@ -53,7 +53,8 @@ final class AuthKeys {
         return file == null ? null : Role.of(fields(file));
     }
 
-    /// Names also come from headers, certificates and JSON, and must not address any other key.
+    /// Returns whether a name has no slash. Names also come from headers, certificates and JSON, and must not
+    /// address any other key.
     private static boolean isName(String name) {
         return name.indexOf('/') < 0;
     }
@@ -89,11 +90,15 @@ final class AuthKeys {
         return RefusedException.future(node::linearize);
     }
 
+    /// Creates a key.
+    ///
     /// @param exists the error if the key exists
     CompletableFuture<Void> create(String path, String json, V2Exception exists) {
         return write(put(path, json).setPrevExist(false)).thenAccept(outcome -> require(outcome, exists));
     }
 
+    /// Deletes a key.
+    ///
     /// @param missing the error if the key does not exist
     CompletableFuture<Void> delete(String path, V2Exception missing) {
         return write(request("DELETE", path).setPrevExist(true)).thenAccept(outcome -> require(outcome, missing));
@@ -104,7 +109,7 @@ final class AuthKeys {
                 .thenAccept(outcome -> require(outcome, new V2Exception(500, V2Api.INTERNAL_ERROR)));
     }
 
-    /// How a user or role is stored.
+    /// The stored encoding of a user or role.
     record Codec<T>(Function<JsonFields, T> decode, Function<T, String> encode) {}
 
     /// Changes a user or role by compare-and-swap, so that concurrent grants and revocations all take effect.
@@ -142,7 +147,8 @@ final class AuthKeys {
         }
     }
 
-    /// As in etcd, a process first tries to create the directories and the switch, each of which may exist.
+    /// Proposes a write. As in etcd, the first write of a process tries to create the directories and the `enabled`
+    /// key, which may already exist.
     private CompletableFuture<V2Outcome> write(Request.Builder request) {
         if (initialized) {
             return propose(request);
@@ -161,7 +167,7 @@ final class AuthKeys {
         return propose(request("PUT", path).setDir(true).setPrevExist(false));
     }
 
-    /// Continues on another thread than the applier, because the next step may parse a large role.
+    /// Proposes a request. The future completes off the apply thread, because the next step may parse a large role.
     private CompletableFuture<V2Outcome> propose(Request.Builder request) {
         return RefusedException.<V2Outcome>future(callback -> node.v2().propose(request.build(), callback))
                 .thenApplyAsync(outcome -> outcome, Thread::startVirtualThread);

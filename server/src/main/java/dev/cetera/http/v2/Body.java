@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 
-/// The text of a response, produced in pieces of bounded size when the client is ready for them. Neither a large value
+/// The text of a response, produced in chunks of bounded size when the client is ready for them. Neither a large value
 /// nor a large directory is ever copied as a whole, and nesting uses no stack. Confined to one thread at a time.
 final class Body {
     private sealed interface Part {}

@@ -18,6 +18,8 @@ final class Form {
         this.names = names;
     }
 
+    /// Parses encoded parameters and adds them to the form.
+    ///
     /// @throws IllegalArgumentException with Go's message, at an invalid escape in any parameter
     void parse(ByteString encoded) {
         var bytes = encoded.iterator();

@@ -25,7 +25,9 @@ final class JsonFields {
         object = value.isJsonNull() ? new JsonObject() : value.getAsJsonObject();
     }
 
-    /// @param type the Go type to name if the text is no object
+    /// Parses a JSON object.
+    ///
+    /// @param type the Go type to name in the error if the text is not an object
     static JsonFields parse(ByteString json, String type) {
         var error = JsonSyntax.error(json.toByteArray());
         if (error != null) {
@@ -99,7 +101,7 @@ final class JsonFields {
         };
     }
 
-    /// Returns a list as Go writes a slice: `null` if it is null.
+    /// Formats a list as Go marshals a slice: `null` if it is null.
     static String json(@Nullable List<String> strings) {
         return strings == null
                 ? "null"

@@ -108,7 +108,8 @@ final class KeysEndpoint {
         return refusal == null ? V2Api.failure(failure) : refused(refusal);
     }
 
-    /// Clients repeat a request at another member after a 5xx, which cannot help one that is too large.
+    /// Returns the error response for a refusal. An oversized request gets a 400, because clients retry a 5xx on
+    /// another member, which cannot help.
     static Reply refused(Refusal why) {
         return Reply.error(
                 why == Refusal.REQUEST_TOO_LARGE

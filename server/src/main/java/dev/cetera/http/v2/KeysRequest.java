@@ -12,11 +12,12 @@ import java.util.regex.Pattern;
 
 /// A parsed request to `/v2/keys`. Immutable.
 ///
-/// @param request as it would stand in the log, but without an ID
+/// @param request the request as it would be proposed to raft, but without an ID
 record KeysRequest(Request request, boolean noValueOnSuccess) {
     static final String PREFIX = "/v2/keys";
 
-    /// Each level of a key is two levels in the JSON of a snapshot, and Go's parser stops at 10,000.
+    /// The maximum depth of a key. Each level takes two levels in the JSON of a snapshot, and Go's parser stops at
+    /// 10,000.
     static final int MAX_DEPTH = 1000;
 
     private static final String FORM_TYPE = "application/x-www-form-urlencoded";
@@ -37,7 +38,7 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
             "refresh",
             "noValueOnSuccess");
 
-    /// etcd up to 3.5 takes a set of any key that contains this for a member's attributes, and may panic at it.
+    /// etcd up to 3.5 treats a set of any key that contains this pattern as a member attributes update, and may panic.
     private static final Pattern ATTRIBUTES = Pattern.compile("/0/members/\\p{XDigit}{1,16}/attributes");
 
     /// Checks the parameters in etcd's order, whether or not the method uses them.
@@ -95,7 +96,7 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
         return call.method().equals("PUT") || call.method().equals("POST");
     }
 
-    /// The body takes precedence over the query.
+    /// Parses the form parameters. The body takes precedence over the query.
     private static Form form(V2Call call) {
         var type = call.header("Content-Type").split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         var form = new Form(NAMES);

@@ -17,16 +17,16 @@ import java.util.function.Consumer;
 
 /// Hashes and checks the passwords of v2 users.
 ///
-/// A v2 client sends its password with every request, and bcrypt would take the threads that v3 logins need. So
-/// successful checks are cached, equal concurrent checks share one, and v2 gets only part of the queue. A cache key is
-/// a
-/// salted digest of the stored hash and the password, so a changed password takes effect at once.
+/// A v2 client sends its password with every request, and bcrypt would occupy the threads that v3 logins need.
+/// Successful checks are therefore cached, identical concurrent checks are coalesced, and v2 may use only part of the
+/// queue. A cache key is a salted digest of the stored hash and the password, so a password change takes effect
+/// immediately.
 ///
 /// Thread-safe; no method blocks.
 final class Passwords {
     private static final int MAX_CACHED = 1024;
 
-    /// Half of the smallest queue of the password threads.
+    /// The limit on pending bcrypt operations: half the minimum queue size of the password thread pool.
     private static final int MAX_RUNNING = 32;
 
     private final Node node;

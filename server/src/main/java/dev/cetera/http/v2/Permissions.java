@@ -20,7 +20,7 @@ record Permissions(@Nullable List<String> read, @Nullable List<String> write) {
         return orEmpty(read).isEmpty() && orEmpty(write).isEmpty();
     }
 
-    /// A recursive request needs a prefix pattern.
+    /// Returns whether a pattern permits the access. A recursive request needs a prefix pattern.
     boolean allows(String key, boolean isRead, boolean recursive) {
         return orEmpty(isRead ? read : write).stream()
                 .anyMatch(pattern -> pattern.endsWith("*")
@@ -28,7 +28,8 @@ record Permissions(@Nullable List<String> read, @Nullable List<String> write) {
                         : !recursive && key.equals(pattern));
     }
 
-    /// Returns these permissions with sorted lists. Revoking a pattern that is not held is no error.
+    /// Returns these permissions with the grants and revocations applied, and the lists sorted. Revoking a pattern
+    /// that is not held is not an error.
     ///
     /// @throws V2Exception if a granted pattern is already held
     Permissions change(Permissions grant, Permissions revoke) {

@@ -18,8 +18,8 @@ final class RefusedException extends RuntimeException {
         this.refusal = refusal;
     }
 
-    /// Starts an operation of the member. The future may complete on any of its threads, so dependent actions must be
-    /// short.
+    /// Starts an operation on the member and returns its result as a future. The future may complete on any of the
+    /// member's threads, so dependent actions must be short.
     static <T> CompletableFuture<T> future(Consumer<Callback<T>> operation) {
         var result = new CompletableFuture<T>();
         operation.accept(new Callback<>() {

@@ -42,12 +42,12 @@ record Reply(
         return text(405, "Method Not Allowed\n").with("X-Content-Type-Options", "nosniff");
     }
 
-    /// An error of the members, stats or auth endpoints.
+    /// Returns an error in the format of the members, stats and auth endpoints.
     static Reply message(int status, String message) {
         return json(status, "{\"message\":" + GoJson.quote(message) + "}");
     }
 
-    /// An error of the keys endpoint.
+    /// Returns an error in the format of the keys endpoint.
     static Reply error(V2Error error) {
         int status = switch (error.code()) {
             case KEY_NOT_FOUND -> 404;

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Writes one [Reply]. A long body or a watch is sent in pieces, one per turn of the event loop and only while the
+/// Writes one [Reply]. A long body or a watch is sent in chunks, one per event loop iteration and only while the
 /// channel is writable, so it neither delays other connections nor accumulates in memory. An idle watch has no timeout.
 /// Confined to the event loop.
 final class ReplyWriter {
@@ -36,9 +36,11 @@ final class ReplyWriter {
     private boolean scheduled;
     private boolean closed;
 
+    /// Creates the writer for one request.
+    ///
     /// @param streams the budget for watches
-    /// @param headBytes the memory that the request's head takes
-    /// @param stallMillis how long a client may read nothing of a pending response
+    /// @param headBytes the memory used by the request line and headers
+    /// @param stallMillis the timeout for a client that reads nothing of a pending response
     ReplyWriter(
             ChannelHandlerContext ctx, HttpRequest request, MemoryBudget streams, long headBytes, long stallMillis) {
         this.ctx = ctx;
@@ -57,7 +59,9 @@ final class ReplyWriter {
         sink.requestEnded();
     }
 
-    /// @param overloaded replaces a watch that does not fit into the budget
+    /// Starts writing a reply.
+    ///
+    /// @param overloaded supplies the reply to send instead of a watch that does not fit into the budget
     void write(Reply reply, Supplier<Reply> overloaded) {
         watcher = reply.watcher();
         if (closed) {
@@ -100,7 +104,7 @@ final class ReplyWriter {
         }
     }
 
-    /// For any thread.
+    /// Schedules [#resume] on the event loop. May be called from any thread.
     private void wake() {
         try {
             ctx.executor().execute(this::resume);
@@ -124,7 +128,7 @@ final class ReplyWriter {
         if (pending == null || isBlocked()) {
             return;
         }
-        // Clients of a stream parse each chunk by itself, so a piece never spans two events.
+        // Streaming clients parse each chunk separately, so a chunk never spans two events.
         var event = pending.isEmpty() && watcher != null ? watcher.poll() : null;
         if (event != null) {
             pending.append(KeysJson.event(event));
@@ -155,7 +159,7 @@ final class ReplyWriter {
         return ByteBufUtil.writeUtf8(ctx.alloc(), text);
     }
 
-    /// Releases what the response holds. Idempotent.
+    /// Releases the response's resources. Idempotent.
     void close() {
         closed = true;
         body = null;

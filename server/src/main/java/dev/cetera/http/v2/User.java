@@ -40,6 +40,8 @@ record User(String name, String password, @Nullable List<String> roles) {
         return new User(name, other, roles);
     }
 
+    /// Returns this user with the roles granted and revoked.
+    ///
     /// @throws V2Exception if a granted role is already held, or a revoked one is not
     User change(List<String> grant, List<String> revoke) {
         var held = new TreeSet<>(RawText::compare);

@@ -15,8 +15,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of the v2 API. Each checks the method first, then the caller; only responses after both carry the cluster
-/// ID. Availability follows the presented release, so it is decided per request. Thread-safe; no method blocks.
+/// The routes of the v2 API. Each route checks the HTTP method and then the caller's permissions; only requests that
+/// pass both get the cluster ID in their response. Availability depends on the presented release, so it is decided per
+/// request. Thread-safe; no method blocks.
 public final class V2Api {
     static final String INTERNAL_ERROR = "Internal Server Error";
 
@@ -46,6 +47,8 @@ public final class V2Api {
     private final Map<String, Route> subtrees;
     private final AtomicLong inFlight = new AtomicLong();
 
+    /// Creates the API of a member.
+    ///
     /// @param certificatesNameUsers whether `--client-cert-auth` is set
     public V2Api(Node node, Settings settings, boolean certificatesNameUsers, V2Metrics metrics, TimeSource time) {
         this.node = node;
@@ -78,7 +81,7 @@ public final class V2Api {
                 new Route(false, call -> collection(call, ROLES, roles)));
     }
 
-    /// Returns the number of requests that have no response head yet, for a graceful stop.
+    /// Returns the number of requests whose response has not started, for a graceful stop.
     public long inFlight() {
         return inFlight.get();
     }
@@ -101,7 +104,7 @@ public final class V2Api {
         return exact.get(path);
     }
 
-    /// The future never fails.
+    /// Serves a request. The returned future never fails.
     CompletableFuture<Reply> serve(Route route, V2Call call) {
         if (node.divergence() != null) {
             return CompletableFuture.completedFuture(Reply.message(503, Refusal.DIVERGED.text()));
@@ -144,7 +147,7 @@ public final class V2Api {
                 : access.requireAdministrator(call).thenCompose(_ -> identified(() -> auth.serveSwitch(call)));
     }
 
-    /// Runs on a virtual thread, because a list may parse every user and role.
+    /// Serves users or roles on a virtual thread, because listing them may parse every user and role.
     private CompletableFuture<Reply> collection(V2Call call, String prefix, AuthEndpoint.Collection collection) {
         var name = call.path().substring(prefix.length()).replaceAll("^/|/$", "");
         if (name.contains("/")) {
@@ -176,7 +179,7 @@ public final class V2Api {
         }
     }
 
-    /// As in etcd, the reason for a 500 is only logged.
+    /// Converts a failure to a response. As in etcd, the cause of a 500 is only logged.
     static Reply failure(Throwable failure) {
         var cause = RefusedException.unwrap(failure);
         if (cause instanceof V2Exception expected) {

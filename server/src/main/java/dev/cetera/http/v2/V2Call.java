@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One complete request to the v2 API. Immutable.
 ///
-/// @param path decoded, as [dev.cetera.golang.RawText]
-/// @param query still encoded, without the question mark
-/// @param commonName of the verified client certificate; null if there is none
+/// @param path the decoded path, as [dev.cetera.golang.RawText]
+/// @param query the encoded query, without the question mark
+/// @param commonName the common name of the verified client certificate; null if there is none
 record V2Call(
         String method,
         String path,
@@ -26,7 +26,9 @@ record V2Call(
         return headers.get(name, "");
     }
 
-    /// @throws V2Exception with status 405 if the method is none of these
+    /// Checks the HTTP method.
+    ///
+    /// @throws V2Exception with status 405 if the method is not one of `allowed`
     void requireMethod(String... allowed) {
         if (!List.of(allowed).contains(method)) {
             throw new V2Exception(Reply.methodNotAllowed().with("Allow", String.join(",", allowed)));

@@ -13,12 +13,12 @@ final class V2Exception extends RuntimeException {
         this.reply = reply;
     }
 
-    /// An error of the members, stats or auth endpoints.
+    /// Creates an error of the members, stats or auth endpoints.
     V2Exception(int status, String message) {
         this(Reply.message(status, message));
     }
 
-    /// An error of the keys endpoint that is found before the store is consulted.
+    /// Creates an error of the keys endpoint that is detected before the store is accessed.
     V2Exception(V2Error.Code code, String cause) {
         this(Reply.error(new V2Error(code, cause, 0)));
     }

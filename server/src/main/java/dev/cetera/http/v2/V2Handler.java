@@ -27,10 +27,11 @@ import org.jspecify.annotations.Nullable;
 /// Serves the v2 API on one connection, one request at a time, and passes all other requests down the pipeline.
 /// Confined to the event loop.
 public final class V2Handler extends ChannelInboundHandlerAdapter {
-    /// A client that sends its whole request before it reads should still get the refusal.
+    /// The maximum number of body bytes to discard, so that a client that sends its whole request before reading
+    /// still gets the error.
     private static final long MAX_DISCARDED_BYTES = 32 << 20;
 
-    /// The body is held encoded, decoded, and in the log entry.
+    /// The number of copies of a body in memory: encoded, decoded, and in the raft entry.
     private static final int BODY_COPIES = 3;
 
     private final Supplier<@Nullable V2Api> api;
@@ -38,8 +39,10 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
     private final long timeoutMillis;
     private @Nullable Exchange exchange;
 
-    /// @param api null until the member serves clients
-    /// @param timeoutMillis for receiving a body, and for a client that reads nothing
+    /// Creates the handler for one connection.
+    ///
+    /// @param api supplies the API, or null until the member serves clients
+    /// @param timeoutMillis the timeout for receiving a body, and for a client that reads nothing
     public V2Handler(Supplier<@Nullable V2Api> api, ClientMemory memory, long timeoutMillis) {
         this.api = api;
         this.memory = memory;
@@ -109,7 +112,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /// One request, from its head to the end of its response.
+    /// One request, from its headers to the end of its response.
     private final class Exchange {
         private final ChannelHandlerContext ctx;
         private final V2Api served;
@@ -196,7 +199,8 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             }
         }
 
-        /// The reservation lasts until the work has ended, because a client that leaves cancels nothing.
+        /// Serves the complete request. The reservation is held until the work ends, because a disconnect does
+        /// not cancel it.
         private void dispatch() {
             if (!reservation.detach()) {
                 refuse(Refusal.TOO_MANY_REQUESTS);
@@ -237,8 +241,8 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             bodyDeadline.stop();
         }
 
-        /// Only the client's own certificate counts. etcd also tries its issuers, which lets a user named like the CA
-        /// stand for all of its certificates.
+        /// Returns the common name of the client's leaf certificate. etcd also tries the issuers, which lets
+        /// every certificate of a CA act as a user with the CA's name.
         private @Nullable String commonName() {
             var session = served.certificatesNameUsers() ? TlsState.session(ctx.channel()) : null;
             try {
