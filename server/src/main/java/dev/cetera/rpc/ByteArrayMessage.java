@@ -7,7 +7,9 @@ import java.io.ByteArrayInputStream;
 public final class ByteArrayMessage extends ByteArrayInputStream implements KnownLength {
     private final byte[] all;
 
-    /// @param all not changed afterwards
+    /// Wraps an encoded message.
+    ///
+    /// @param all the message bytes, which must not be modified afterward
     public ByteArrayMessage(byte[] all) {
         super(all);
         this.all = all;

@@ -4,7 +4,7 @@ import java.util.Map;
 
 /// How long the calls of a method hold memory, which selects their budget in [dev.cetera.memory.ClientMemory].
 public enum CallKind {
-    /// One request, answered within the request timeout.
+    /// One request, which completes within the request timeout.
     SHORT,
     /// One request, after which the call stays open indefinitely.
     LONG_LIVED,

@@ -22,7 +22,7 @@ public final class CallMemory {
         this.reservation = reservation;
     }
 
-    /// Must be called while the call starts.
+    /// Returns the view for a call. Must be called while the call is starting.
     public static CallMemory of(ServerCall<?, ?> call) {
         return new CallMemory(
                 ChunkedResponseSink.of(call) instanceof DirectConnection connection

@@ -10,86 +10,87 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: any thread may call [#send]; a [Source] is asked for one chunk at a time.
 public interface ChunkedResponseSink {
-    /// Where a call has it among its attributes.
+    /// The call attribute that holds the sink.
     Attributes.Key<ChunkedResponseSink> KEY = Attributes.Key.create("cetera-outlet");
 
-    /// Where a call has its stream when a service may get it later than it begins.
+    /// The call attribute that holds the stream ID, for a call that may reach its service after it has started.
     Attributes.Key<Integer> STREAM = Attributes.Key.create("cetera-stream");
 
-    /// One message in pieces.
+    /// Produces one message in chunks.
     interface Source {
-        /// Makes the next piece, on a thread where that may take its time.
+        /// Produces the next chunk, on a thread that may block.
         ///
-        /// @param bytes as long as there is room for; what can't be cut may be longer
-        /// @param chunkConsumer told once
+        /// @param bytes the preferred maximum size; an indivisible chunk may be larger
+        /// @param chunkConsumer called exactly once
         void next(int bytes, ChunkConsumer chunkConsumer);
 
-        /// The whole message has been given to the connection: the call may be closed.
+        /// Called when the whole message has been passed to the connection, so that the call may be closed.
         void sent();
 
-        /// The client is gone, or does not read: nothing more is wanted. Not told after [#sent].
+        /// Called when the client has disconnected or stalled, so that no more chunks are needed. Never called
+        /// after [#sent].
         void dropped();
     }
 
     /// Receives one chunk.
     interface ChunkConsumer {
-        /// There is one.
+        /// Receives the next chunk.
         ///
-        /// @param piece never empty, not changed afterwards
-        /// @param last  of the message
+        /// @param piece the chunk, which is never empty and must not be modified afterward
+        /// @param last whether it is the last chunk of the message
         void piece(byte[] piece, int length, boolean last);
 
-        /// There is no next piece, though the message is not complete: the call is cut off.
+        /// Reports that the rest of the message cannot be produced, which aborts the call.
         void none();
     }
 
-    /// The stream of the call that is just beginning on this thread, 0 for none: for those who are in
+    /// Returns the stream ID of the call that is starting on this thread, or 0 if there is none. For use within
     /// [io.grpc.ServerCallHandler#startCall].
     int beginning();
 
-    /// Sends a message on a stream, behind the headers that gRPC has sent on it or is about to send. Nothing
-    /// else is sent on it by gRPC until [Source#sent].
+    /// Sends a message on a stream, after the headers that grpc-java has sent or is about to send. grpc-java must
+    /// send nothing else on the stream until [Source#sent] is called.
     ///
-    /// @param size of the message; what the source gives must come to as much
+    /// @param size the size of the message, which must equal the total size of the chunks
     void send(int stream, int size, Source source);
 
-    /// Runs what gives gRPC a short answer: at once, or on the event loop, with what else the caller's
-    /// [dev.cetera.loop.BatchScope] has for clients.
+    /// Runs a task that sends a small response: immediately, or on the event loop together with the other responses
+    /// of the caller's [dev.cetera.loop.BatchScope].
     default void together(Runnable answer) {
         answer.run();
     }
 
-    /// Bytes of answers that gRPC has been given and has not sent yet, more or, when negative, fewer. Those
-    /// that are counted here hold back [#whenRoom].
+    /// Adjusts the number of response bytes that grpc-java has buffered but not sent; `change` may be negative.
+    /// These bytes delay the calls passed to [#whenRoom].
     void unsent(int change);
 
-    /// Returns whether so many response bytes are unsent that reads must be refused. [#whenRoom] alone is no bound,
-    /// because any number of linearizable reads can start before the first one is answered.
+    /// Returns whether so many response bytes are unsent that reads must be refused. [#whenRoom] alone does not
+    /// bound them, because any number of linearizable reads can start before the first one completes.
     default boolean isOverloaded() {
         return false;
     }
 
     /// A call that is scheduled to produce a potentially large response.
     interface ScheduledCall {
-        /// Of its request, which is held until it begins.
+        /// Returns the size of the request, which is held in memory until the call starts.
         long bytes();
 
         void begin();
 
-        /// It never begins, since too much waits already.
+        /// Rejects the call without starting it, because the queue is full.
         void refuse();
     }
 
-    /// Lets a call begin, on the event loop: at once, or when this connection has taken enough of the answers
-    /// before.
+    /// Starts a call on the event loop: immediately, or once the connection has drained enough of its earlier
+    /// responses.
     void whenRoom(ScheduledCall call);
 
-    /// Of a call; null when it comes from within the member, and wants its answers whole.
+    /// Returns the sink of a call, or null for an in-process call that needs whole responses.
     static @Nullable ChunkedResponseSink of(ServerCall<?, ?> call) {
         return call.getAttributes().get(KEY);
     }
 
-    /// The stream of a call that a service is just getting, 0 for none.
+    /// Returns the stream ID of a call that is being passed to its service, or 0 if it has none.
     static int stream(ServerCall<?, ?> call) {
         var known = call.getAttributes().get(STREAM);
         var sink = of(call);

@@ -7,17 +7,18 @@ import org.jspecify.annotations.Nullable;
 /// Direct access to a call's connection, for sending messages in bulk. grpc-java handles messages one at a time, with
 /// an overhead of several times the cost of the message itself. Thread-safe.
 public interface DirectConnection extends ChunkedResponseSink {
-    /// Messages as they stand on the wire, in arrays that are not changed afterwards.
+    /// Messages in gRPC wire format, in arrays that must not be modified afterward.
     ///
-    /// @param before those that come first; none, unless there are large ones, which others may be sent too
-    /// @param bytes  the last one, longer than what belongs to the messages perhaps
-    /// @param length of what belongs to them in the last one
-    /// @param number of the messages
+    /// @param before the leading arrays; empty unless there are large messages, which may be shared with other
+    ///     streams
+    /// @param bytes the last array, which may have unused space at its end
+    /// @param length the number of bytes used in the last array
+    /// @param number the number of messages
     record Frames(List<byte[]> before, byte[] bytes, int length, int number) {
-        /// Before each message: whether it is compressed, which none of these is, and four bytes for its length.
+        /// The size of the prefix of each message: the compressed flag, always 0 here, and a four-byte length.
         public static final int PREFIX_BYTES = 5;
 
-        /// Of the messages alone.
+        /// Returns the total size of the messages without their prefixes.
         public int contentBytes() {
             int sum = length - number * PREFIX_BYTES;
             for (var array : before) {
@@ -27,10 +28,10 @@ public interface DirectConnection extends ChunkedResponseSink {
         }
     }
 
-    /// Sends messages on a stream, in the order of the calls. gRPC has sent the stream's headers before, or is
-    /// about to; it sends nothing else until its end.
+    /// Sends messages on a stream, in call order. grpc-java has sent the stream's headers or is about to, and must
+    /// send nothing else before the trailers.
     ///
-    /// @param gone told on the event loop when they have left for the client, or never will
+    /// @param gone run on the event loop when the messages have been written or the write has failed
     void pass(int stream, Frames messages, Runnable gone);
 
     /// Returns the reservation of a call with a single request, or null if there is none. Event loop only.
@@ -41,6 +42,6 @@ public interface DirectConnection extends ChunkedResponseSink {
     /// Resets a stream and discards its unsent messages. The client sees an error after which it resumes a watch.
     void abort(int stream);
 
-    /// Runs something on the event loop, behind all that was passed before.
+    /// Runs a task on the event loop, after all earlier calls to [#pass].
     void after(Runnable what);
 }

@@ -28,29 +28,29 @@ import org.jspecify.annotations.Nullable;
 /// @param <Q> the request type
 /// @param <A> the response type
 final class InProcessCall<Q, A> extends ClientCall<Q, A> {
-    /// Of a long list.
+    /// The chunk size of a large range response.
     private static final int PIECE_BYTES = 64 * 1024;
 
     private final MethodDescriptor<Q, A> method;
     private final @Nullable HandlerRegistry services;
     private final Metadata identity;
     private final Attributes attributes;
-    /// One enters the caller's listener, the other the service's.
+    /// Serializes the calls to the client's listener. `toService` does the same for the service's.
     private final SynchronizationContext toCaller = new SynchronizationContext(this::failed);
 
     private final SynchronizationContext toService = new SynchronizationContext(this::failed);
     private volatile @Nullable ServerSide<?, ?> serverSide;
 
-    // ---- in the caller's context ----
+    // State confined to the client's context
     private ClientCall.Listener<A> listener = new ClientCall.Listener<>() {};
     private final Queue<byte[]> answers = new ArrayDeque<>();
     private int wanted;
     private @Nullable Status status;
     private Metadata trailers = new Metadata();
     private boolean told;
-    /// Of a long list, which is made as the caller takes it.
+    /// The source of a large range response, which is produced as the client consumes it.
     private ChunkedResponseSink.@Nullable Source pieces;
-    /// One is being made.
+    /// Whether a chunk is being produced.
     private boolean making;
 
     InProcessCall(
@@ -64,7 +64,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         this.attributes = attributes;
     }
 
-    /// A listener threw: nobody may wait for ever.
+    /// Ends both sides of the call after a listener has thrown, so that neither waits forever.
     private void failed(Thread thread, Throwable thrown) {
         end(Status.UNKNOWN.withDescription("in-process call failed").withCause(thrown), new Metadata());
         var to = serverSide;
@@ -73,7 +73,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    // ---- the caller's side, any thread ----
+    // Client methods, on any thread
 
     @Override
     public void start(ClientCall.Listener<A> responses, Metadata headers) {
@@ -147,7 +147,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         return to != null && to.waiting.get() == 0;
     }
 
-    // ---- the caller's context ----
+    // Methods in the client's context
 
     private void deliver() {
         while (wanted > 0 && !answers.isEmpty()) {
@@ -194,7 +194,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 making = false;
                 var from = pieces;
                 if (from == null) {
-                    return; // given up meanwhile
+                    return; // the response was dropped in the meantime
                 }
                 answers.add(Arrays.copyOf(piece, length));
                 if (last) {
@@ -234,7 +234,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             });
         }
 
-        /// The caller says what it holds.
+        /// Does nothing, because the client accounts for its own buffers.
         @Override
         public void unsent(int change) {}
 
@@ -268,16 +268,17 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     private final class ServerSide<R, S> extends ServerCall<R, S> {
         private final MethodDescriptor<R, S> own;
         private final Attributes known;
-        /// Requests that the service has not asked for.
+        /// The number of requests that have not been delivered to the service.
         final AtomicInteger waiting = new AtomicInteger();
-        /// Answers that the caller has asked for and was not sent; below zero when it was sent more. The service is
-        /// ready while there are any: what waited here would be in nobody's account, and may be large.
+        /// The number of responses that the client has requested but not been sent; negative if it was sent
+        /// more. The call is ready only while this is positive, because responses queued here may be large and
+        /// count against no budget.
         private final AtomicLong due = new AtomicLong();
 
         private volatile boolean cancelled;
         private volatile boolean closed;
 
-        // ---- in the service's context ----
+        // State confined to the service's context
         private ServerCall.Listener<R> target = new ServerCall.Listener<>() {};
         private final Queue<byte[]> requests = new ArrayDeque<>();
         private int asked;
@@ -322,7 +323,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             }
         }
 
-        /// The caller asks for more answers.
+        /// Records that the client has requested more responses.
         void wants(int answers) {
             long before = due.getAndAdd(answers);
             if (before <= 0 && before + answers > 0) {
@@ -348,7 +349,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             });
         }
 
-        // ---- the service's side, any thread ----
+        // Server methods, on any thread
 
         @Override
         public void request(int messages) {

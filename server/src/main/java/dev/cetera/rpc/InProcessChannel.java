@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Executors and deadlines in the call options are ignored; a caller that needs a deadline must cancel the call.
 public final class InProcessChannel {
-    /// For an answer that is wanted as it is written: the array is the caller's own. A long list comes as several of
-    /// them, which are the answer when they are put together; each begins with a field.
+    /// A marshaller that leaves responses encoded; the caller owns each array. A large range response arrives as
+    /// several arrays, which are split at field boundaries and form the message when concatenated.
     public static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] value) {
@@ -35,22 +35,22 @@ public final class InProcessChannel {
 
     private volatile @Nullable HandlerRegistry services;
 
-    /// What is called from now on; before, every call is refused as by a stopped member.
+    /// Sets the services to call. Until then, every call fails as it would on a stopped member.
     public void serve(HandlerRegistry registry) {
         services = registry;
     }
 
-    /// A channel whose calls say who calls by their metadata alone.
+    /// Returns a channel whose calls are authenticated by their own metadata alone.
     public Channel channel() {
         return as(new Metadata(), Attributes.EMPTY);
     }
 
-    /// A channel whose calls are another one's.
+    /// Returns a channel that makes calls on behalf of another call.
     ///
-    /// @param identity   added to each call's metadata
-    /// @param attributes of the call that these calls serve; who has shown a certificate is known by them
+    /// @param identity the metadata to add to each call
+    /// @param attributes the attributes of the original call, which include its client certificate
     public Channel as(Metadata identity, Attributes attributes) {
-        // The way to that call's client is not for these, which come on any thread.
+        // These calls run on any thread, and must not use the original call's sink or reservation.
         var known = attributes.toBuilder()
                 .discard(ChunkedResponseSink.KEY)
                 .discard(CallMemory.ATTRIBUTE)

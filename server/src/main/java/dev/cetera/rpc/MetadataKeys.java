@@ -5,17 +5,17 @@ import java.util.List;
 
 /// The metadata keys that the services read. A transport may drop all other metadata.
 public final class MetadataKeys {
-    /// `true` from a client that wants no answer of a member that knows no leader.
+    /// Set to `true` by a client whose call should fail if the member has no leader.
     public static final Metadata.Key<String> HAS_LEADER = key("hasleader");
 
     public static final Metadata.Key<String> CLIENT_VERSION = key("client-api-version");
 
     public static final Metadata.Key<String> TOKEN = key("token");
 
-    /// A token by another name.
+    /// An alternative key for the token.
     public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
 
-    /// A gateway's mark: what comes with it is known by the gateway's certificate, which is nobody's.
+    /// Marks a call from a gateway. The certificate of such a call is the gateway's, and must not identify a user.
     public static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
     public static final List<Metadata.Key<String>> ALL =

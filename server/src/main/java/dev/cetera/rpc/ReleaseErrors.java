@@ -8,10 +8,12 @@ import java.util.Map;
 
 /// Translates errors from their form in etcd 3.3, which the services use, to that of the presented release. Stateless.
 public final class ReleaseErrors {
+    /// The new form of an error.
+    ///
     /// @param since the releases that have the new form
     private record Change(Feature since, Status status) {}
 
-    /// By the old message.
+    /// The changes, keyed by the old error message.
     private static final Map<String, Change> CHANGES = Map.of(
             Refusal.OLD_AUTH_REVISION.text(),
                     new Change(Feature.CODED_AUTH_ERRORS, Refusal.AUTH_STORE_REVISION_OLD.status()),
@@ -28,15 +30,15 @@ public final class ReleaseErrors {
         return new Change(Feature.CODED_MAINTENANCE_ERRORS, status);
     }
 
-    /// The status with which a call ends.
+    /// Returns a status in the form that the release uses.
     public static Status of(Status status, Version release) {
         var text = status.getDescription();
         var change = text == null ? null : CHANGES.get(text);
         return change != null && change.since().in(release) ? change.status() : status;
     }
 
-    /// The `cancel_reason` of a watch that authentication or authorization rejects: Go's text of the gRPC error.
-    /// Clients match on it, and get a new token for the first three.
+    /// Returns the `cancel_reason` of a watch that fails authentication or authorization: Go's text of the gRPC
+    /// error. Clients match on it, and refresh their token for all but `PermissionDenied`.
     public static String watchCancelReason(Refusal why, Version release) {
         return switch (Feature.CODED_AUTH_ERRORS.in(release) ? why : Refusal.PERMISSION_DENIED) {
             case INVALID_TOKEN -> goError("Unauthenticated", Refusal.INVALID_TOKEN);

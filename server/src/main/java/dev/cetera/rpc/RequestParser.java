@@ -21,7 +21,7 @@ import java.io.InputStream;
 /// Parses request messages. The services receive raw bytes and parse them here, so that an oversized or malformed
 /// request can be rejected with etcd's error message.
 public final class RequestParser {
-    /// Hands the bytes through; they are read before the call that brought them returns.
+    /// A pass-through marshaller. The stream must be read before the listener method that received it returns.
     public static final MethodDescriptor.Marshaller<InputStream> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream value) {
@@ -41,16 +41,16 @@ public final class RequestParser {
 
     /// Reads one message and parses it.
     ///
-    /// @param limit largest size in bytes
+    /// @param limit the maximum size in bytes
     public static <T extends Message> T parse(InputStream in, Parser<T> parser, int limit) throws StatusException {
         return parse(read(in, limit), parser);
     }
 
-    /// Parses one message. Its byte fields share the array and are not copied again. What is unknown in it is
-    /// dropped, as by etcd: it must not get into the log, where a known field of another type, which is unknown to
-    /// protobuf for Java, makes an entry that no member can read.
+    /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped, as
+    /// in etcd, and must not reach the raft log: protobuf-java treats a known field with the wrong wire type as
+    /// unknown, and it would produce an entry that no member can parse.
     ///
-    /// @param bytes not changed afterwards
+    /// @param bytes the encoded message, which must not be modified afterward
     public static <T extends Message> T parse(byte[] bytes, Parser<T> parser) throws StatusException {
         try {
             var coded = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
@@ -72,7 +72,7 @@ public final class RequestParser {
             var type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
             countMessages(CodedInputStream.newInstance(bytes), type, MAX_DEPTH, count);
         } catch (IOException _) {
-            // Parsing reports it.
+            // The parser reports the error later.
         }
         return count[0];
     }
@@ -95,20 +95,20 @@ public final class RequestParser {
         }
     }
 
-    /// Of bytes that are no message.
+    /// Returns the status for a request that cannot be parsed.
     public static Status malformed(Throwable why) {
         return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + why.getMessage());
     }
 
-    /// All bytes of a message.
+    /// Reads all bytes of a message.
     ///
-    /// @param limit largest size
+    /// @param limit the maximum size in bytes
     public static byte[] read(InputStream in, int limit) throws StatusException {
         try {
             if (!(in instanceof KnownLength)) {
                 return decompress(in, limit);
             }
-            int size = in.available(); // gRPC has all of it
+            int size = in.available(); // grpc-java has buffered the whole message
             if (size > limit) {
                 return tooLarge(size, limit);
             }
@@ -120,7 +120,7 @@ public final class RequestParser {
         }
     }
 
-    /// Stops at the limit, because a few compressed bytes can expand a thousandfold.
+    /// Reads a compressed message. Stops at the limit, because compressed data can expand a thousandfold.
     private static byte[] decompress(InputStream in, int limit) throws StatusException {
         try {
             var bytes = in.readNBytes(limit);

@@ -1,29 +1,30 @@
 package dev.cetera.rpc;
 
-/// How much one request may be, and how long its client may take. Immutable.
+/// The limits on request sizes and on slow clients. Immutable.
 ///
-/// @param maxTxnOps       operations or compares of one branch of a transaction
-/// @param maxRequestBytes of a proposal
-/// @param readMillis      to read anything at all of a stream that holds a moment of the store; or [#FOR_EVER]
-/// @param unreadBytes     on their way to a client that watches, from which on it is sent nothing more
+/// @param maxTxnOps the maximum number of compares, or of operations in one branch, of a transaction
+/// @param maxRequestBytes the maximum size of a proposal
+/// @param readMillis the timeout for a client that reads nothing from a stream that pins a read view of the store, or
+///     [#FOR_EVER]
+/// @param unreadBytes the bytes in flight to a watch client at which sending pauses
 public record RpcLimits(int maxTxnOps, int maxRequestBytes, long readMillis, int unreadBytes) {
-    /// What a message may be larger than the proposal it turns into.
+    /// The amount by which a gRPC message may exceed the proposal size limit.
     private static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
 
-    /// In which a client must read something of a long answer, be it by gRPC or as a page, or it is cut off.
+    /// The default timeout for a client that reads nothing of a large response, over gRPC or HTTP.
     public static final long READ_MILLIS = 60_000;
 
     public static final long FOR_EVER = Long.MAX_VALUE;
 
-    /// What a client that watches and does not read can make the member hold, but for one response.
+    /// The default limit on the bytes buffered for a watch client that does not read. One response may exceed it.
     public static final int UNREAD_BYTES = 64 << 10;
 
-    /// With the usual time, and as much on the way as usual.
+    /// Creates limits with the default read timeout and watch buffer size.
     public RpcLimits(int maxTxnOps, int maxRequestBytes) {
         this(maxTxnOps, maxRequestBytes, READ_MILLIS, UNREAD_BYTES);
     }
 
-    /// Of a message as it arrives.
+    /// Returns the maximum size of an incoming gRPC message.
     public int maxMessageBytes() {
         return maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
     }

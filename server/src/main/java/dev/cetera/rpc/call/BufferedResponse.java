@@ -18,8 +18,10 @@ final class BufferedResponse implements ChunkedResponseSink.Source {
     private final Runnable whenGone;
     private final Runnable whenSent;
 
-    /// @param message  as its marshaller writes it
-    /// @param whenGone told when nothing of it is held any more
+    /// Splits a serialized response into chunks.
+    ///
+    /// @param message the message as its marshaller streams it
+    /// @param whenGone run when the chunks have been released
     /// @param whenSent closes the call
     BufferedResponse(InputStream message, int size, Runnable whenGone, Runnable whenSent) {
         var cut = new ChunkingStream(size);

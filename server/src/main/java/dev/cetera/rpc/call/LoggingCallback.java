@@ -91,7 +91,7 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
                         .with("request content", content));
     }
 
-    /// What etcd counts: -1 for all that is not about keys.
+    /// Returns the counts and sizes that etcd logs, which are -1 for requests other than KV reads and writes.
     private Figures figures(Object response) {
         long asked = request.getSerializedSize();
         long told = response instanceof RangeEncoder found
@@ -125,7 +125,7 @@ record LoggingCallback<A>(ServerCall<?, ?> call, Message request, long began, lo
         }
     }
 
-    /// Admits a number of lines per second: when the disk stalls, every request is slow. Guarded by its lock.
+    /// Limits the warnings per second, because every request is slow when the disk stalls. Guarded by its own lock.
     private static final class WarningLimit {
         private static final int PER_SECOND = 100;
 

@@ -35,17 +35,17 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
         }
     };
 
-    /// What is still to be read of it; null when it is all here.
+    /// Returns the part of the range that has yet to be read, or null if it is all in memory.
     public @Nullable StreamedRange rest() {
         return answer.rest();
     }
 
-    /// The same answer with everything that was still to be read.
+    /// Returns this response with the given key-values, once the whole range has been read.
     RangeEncoder with(List<KeyValue> kvs) {
         return new RangeEncoder(header, new RawRangeResponse(answer.revision(), kvs, answer.more(), answer.count()));
     }
 
-    /// Bytes of the message.
+    /// Returns the encoded size of the message.
     long size() {
         int header = header().getSerializedSize();
         long size = 1L + CodedOutputStream.computeUInt32SizeNoTag(header) + header;
@@ -97,8 +97,8 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
         }
     }
 
-    /// The message as gRPC takes it: it asks for the size, then has it written out. Reading it byte by byte
-    /// works too (a compressing transport does so) but copies. Confined to the call.
+    /// The message as a stream for grpc-java, which asks for the size and then drains it. Plain reads, which a
+    /// compressing transport uses, also work but make a copy. Confined to the call.
     private static final class Encoded extends InputStream implements KnownLength, Drainable {
         private @Nullable RangeEncoder reply;
         private @Nullable InputStream copy;

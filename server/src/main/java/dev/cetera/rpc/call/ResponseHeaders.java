@@ -7,7 +7,7 @@ import dev.cetera.node.Node;
 public record ResponseHeaders(Node node) {
     /// Creates a header.
     ///
-    /// @param revision of the operation; 0 stands for the store's current one
+    /// @param revision the revision of the operation, or 0 for the store's current revision
     public ResponseHeader at(long revision) {
         return ResponseHeader.newBuilder()
                 .setClusterId(node.clusterId())
@@ -21,7 +21,7 @@ public record ResponseHeaders(Node node) {
         return at(partial.getRevision());
     }
 
-    /// A header that tells no revision: membership has none.
+    /// Creates a header without a revision, for membership responses.
     public ResponseHeader withoutRevision() {
         return ResponseHeader.newBuilder()
                 .setClusterId(node.clusterId())

@@ -21,8 +21,10 @@ public final class ServiceBuilder {
     private final int limit;
     private final Node node;
 
-    /// @param limit largest request in bytes
-    /// @param node  to be used on each caller's account
+    /// Creates a builder for one service.
+    ///
+    /// @param limit the maximum request size in bytes
+    /// @param node the node, which each call uses with its caller's identity
     public ServiceBuilder(ServiceDescriptor service, int limit, Node node) {
         this.service = service;
         this.limit = limit;
@@ -66,7 +68,7 @@ public final class ServiceBuilder {
         return definition(service, methods);
     }
 
-    /// The service with its schema, which clients can ask for, and methods of our own.
+    /// Returns a service definition with the given methods and the generated schema, which server reflection exposes.
     public static ServerServiceDefinition definition(
             ServiceDescriptor generated, List<ServerMethodDefinition<?, ?>> methods) {
         var descriptor =

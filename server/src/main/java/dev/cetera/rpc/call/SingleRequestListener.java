@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <A> the type of a response message
 public abstract class SingleRequestListener<Q extends Message, A> extends ServerCall.Listener<InputStream>
         implements ChunkedResponseSink.ScheduledCall {
-    /// Of the buffer in which gRPC holds a message, however small that is.
+    /// The minimum size of the buffer that grpc-java allocates for a message.
     public static final int LEAST_BYTES = 4 * 1024;
 
     public final ServerCall<InputStream, A> call;
@@ -32,13 +32,15 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     private final Parser<Q> parser;
     private final int limit;
     private final AtomicInteger unsent = new AtomicInteger();
-    /// As it came, until the call begins: a client may let it wait for ever, and a message can take many times its
-    /// bytes when it is parsed.
+    /// The unparsed request, until the call starts. A client can delay the start indefinitely, and a parsed message
+    /// can be many times larger than its encoding.
     private byte @Nullable [] request;
-    /// Nothing of the listener answers any more: it has refused, or the call is to begin.
+    /// Whether further listener events are ignored, because the call has been rejected or scheduled.
     private boolean settled;
 
-    /// @param limit largest request in bytes
+    /// Creates the listener of a call.
+    ///
+    /// @param limit the maximum request size in bytes
     public SingleRequestListener(ServerCall<InputStream, A> call, Parser<Q> parser, int limit) {
         this.call = call;
         this.outlet = ChunkedResponseSink.of(call);
@@ -47,7 +49,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
         this.limit = limit;
     }
 
-    /// Begins with what is asked for; it never blocks.
+    /// Starts processing the request. Must not block.
     public abstract void begin(Q parsed);
 
     @Override
@@ -98,7 +100,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
     @Override
     public void begin() {
         var complete = request;
-        request = null; // not needed while the answer is under way
+        request = null; // not needed while the response is pending
         if (complete == null || call.isCancelled()) {
             return;
         }
@@ -144,8 +146,8 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
         unsent(0);
     }
 
-    /// So many bytes of the answer are with gRPC from now on. Said before it gets them, so that they are counted
-    /// when it tells of the end.
+    /// Sets the number of response bytes that grpc-java buffers. Must be called before they are sent, so that they
+    /// are already counted when grpc-java reports the end of the call.
     public final void unsent(int bytes) {
         int before = unsent.getAndSet(bytes);
         if (outlet != null && before != bytes) {

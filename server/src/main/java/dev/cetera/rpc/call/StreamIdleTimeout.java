@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Limits how long a client may go without reading a stream that pins a read view of the store. The backend cannot
 /// reuse freed pages while the view is open. Guarded by the lock of the stream's sender.
 public final class StreamIdleTimeout {
-    /// What such a client is told.
+    /// The status with which a stalled stream is closed.
     public static final Status LOST =
             Status.RESOURCE_EXHAUSTED.withDescription("the client did not read the stream in time");
 
@@ -17,13 +17,15 @@ public final class StreamIdleTimeout {
     private final Runnable whenLost;
     private @Nullable CompletableFuture<Boolean> limit;
 
-    /// @param whenLost told without the lock
+    /// Creates a stopped timer.
+    ///
+    /// @param whenLost run on expiry, without the lock held
     public StreamIdleTimeout(long millis, Runnable whenLost) {
         this.millis = millis;
         this.whenLost = whenLost;
     }
 
-    /// The client is waited for, from now on or since before.
+    /// Starts the timer, unless it is already running.
     public void begin() {
         if (limit == null && millis != RpcLimits.FOR_EVER) {
             limit = new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
@@ -35,7 +37,7 @@ public final class StreamIdleTimeout {
         }
     }
 
-    /// It takes something, or there is nothing left for it.
+    /// Stops the timer, because the client has read something or nothing is left to send.
     public void end() {
         if (limit != null) {
             var _ = limit.complete(false);

@@ -16,12 +16,14 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
     private final RangeEncoder reply;
     private final StreamedRange rest;
     private final Runnable whenSent;
-    /// Of what stands before the key-values and behind them.
+    /// The size of the fields before and after the key-values.
     private final int aroundBytes;
 
     private long left;
     private boolean begun;
 
+    /// Creates the encoder of one response.
+    ///
     /// @param whenSent closes the call
     StreamedRangeEncoder(RangeEncoder reply, StreamedRange rest, Runnable whenSent) {
         this.reply = reply;
@@ -37,7 +39,7 @@ final class StreamedRangeEncoder implements ChunkedResponseSink.Source {
             @Override
             public void done(List<KeyValue> kvs) {
                 if (kvs.isEmpty()) {
-                    chunkConsumer.none(); // closed meanwhile
+                    chunkConsumer.none(); // the range was closed in the meantime
                 } else {
                     encode(kvs, chunkConsumer);
                 }

@@ -25,12 +25,12 @@ import java.util.List;
 /// @param <Q> the request type
 /// @param <A> the response type that the method's marshaller writes
 public final class UnaryHandler<Q extends Message, A> implements ServerCallHandler<InputStream, A> {
-    /// What a method does for a caller: it never blocks, and answers once, from any thread.
+    /// The implementation of a unary method. It must not block, and must complete the callback once, from any thread.
     @FunctionalInterface
     public interface Operation<Q, A> {
-        /// Begins with it.
+        /// Starts the operation.
         ///
-        /// @param node as the caller may use it
+        /// @param node the node, bound to the caller's identity
         void start(Node node, Q request, Callback<A> callback);
     }
 
@@ -48,11 +48,11 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, A> call, Metadata headers) {
-        call.request(2); // one more than there may be, so that a second one shows
+        call.request(2); // one more than allowed, to detect a second request
         return new Exchange(call);
     }
 
-    /// One call. The answer comes once, from anywhere.
+    /// One call. Its callback is completed once, from any thread.
     private final class Exchange extends SingleRequestListener<Q, A> implements Callback<A> {
         private final int stream;
 
@@ -88,14 +88,16 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             }
         }
 
-        /// What gRPC takes for an answer. Its size is found out once, and needed to write it in any case.
+        /// Returns the memory that grpc-java needs for a response. Serialization needs the size anyway, so this
+        /// adds little cost.
         private static int size(Object answer) {
             int size =
                     answer instanceof RangeEncoder reply ? (int) reply.size() : ((Message) answer).getSerializedSize();
             return Math.max(LEAST_BYTES, size);
         }
 
-        /// Whether gRPC leaves an answer to the outlet; [dev.cetera.rpc.service.Services] says of which methods.
+        /// Returns whether a response is too large for grpc-java to buffer, and must be sent in chunks.
+        /// [dev.cetera.rpc.service.Services] declares the methods that allow this.
         private boolean isTooLong(Object answer, int size) {
             return (answer instanceof TxnResponse || answer instanceof DeleteRangeResponse)
                     && size > Math.max(LEAST_BYTES, node.room().freeBytes());
@@ -129,7 +131,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             if (size == LEAST_BYTES) {
                 outlet.together(() -> send(value));
             } else {
-                send(value); // what takes long to write is not for an event loop
+                send(value); // serialize a large response off the event loop
             }
         }
 
@@ -140,11 +142,12 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 call.close(Status.OK, new Metadata());
             }
             if (call.isCancelled()) {
-                unsent(0); // the end may have been told before there was an answer
+                unsent(0); // the call may have been cancelled before the response was counted
             }
         }
 
-        /// What a transaction or a deletion has read, for as long as the client takes.
+        /// Sends a large transaction or delete response in chunks, and charges it to the response budget until
+        /// it has been sent.
         private void sendHeld(A value, int size, ChunkedResponseSink to) {
             var budget = node.room();
             if (!budget.tryTake(size)) {
@@ -178,7 +181,7 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             }
         }
 
-        /// To somebody within the member, who has it in memory in any case.
+        /// Reads the whole range and sends it as one message, for an in-process caller that holds it in memory anyway.
         @SuppressWarnings("unchecked") // the response is a RangeEncoder, or this would not be reached
         private void sendWhole(RangeEncoder reply, StreamedRange rest) {
             rest.all(new Callback<>() {

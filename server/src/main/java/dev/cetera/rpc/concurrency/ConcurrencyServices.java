@@ -9,9 +9,9 @@ import java.util.List;
 public final class ConcurrencyServices {
     private ConcurrencyServices() {}
 
-    /// Those of the client port; etcd's peer port has none of them.
+    /// Returns the services for the client port. etcd does not serve them on the peer port.
     ///
-    /// @param calls how the member's own services are called
+    /// @param calls the channel to the member's own services
     public static List<ServerServiceDefinition> definitions(InProcessChannel calls) {
         var named = InProcessClient.inTheNameOfTheCaller(calls);
         return List.of(

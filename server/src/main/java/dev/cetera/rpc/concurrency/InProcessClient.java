@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
 final class InProcessClient {
     private static final Context.Key<InProcessClient> CURRENT = Context.key("calls in the client's name");
 
-    /// What says who a client is.
+    /// The metadata keys that identify a client.
     private static final String[] IDENTITY = {"token", "authorization", "grpcgateway-accept"};
 
-    /// What a stream needs as long as it lasts: so its watch ends when the member knows no leader any more. Whoever
-    /// waits for a lock may wait for a leader, too.
+    /// Forwarded only for streaming calls, so that their watch ends when the member loses its leader. A client that
+    /// waits for a lock can also wait for a new leader.
     private static final String HAS_LEADER = "hasleader";
 
-    /// Given to a client that brings no lease of its own; nobody renews it.
+    /// The TTL of the lease granted to a client that supplies none. It is never renewed.
     private static final long LEASE_SECONDS = 60;
 
     private final Channel channel;
@@ -51,7 +51,7 @@ final class InProcessClient {
         this.channel = channel;
     }
 
-    /// Lets services find out in whose name they are to ask, by [#current].
+    /// Returns an interceptor that gives each call a client with its caller's identity, available through [#current].
     static ServerInterceptor inTheNameOfTheCaller(InProcessChannel calls) {
         return new ServerInterceptor() {
             @Override
@@ -80,15 +80,15 @@ final class InProcessClient {
         return copied;
     }
 
-    /// Of the call that is being begun.
+    /// Returns the client of the current call.
     static InProcessClient current() {
         return CURRENT.get();
     }
 
-    /// How a call that is asked once ends.
+    /// The callbacks of a unary call.
     ///
-    /// @param done   its answer
-    /// @param failed says why there is none
+    /// @param done receives the response
+    /// @param failed receives the error
     record Outcome<A>(Consumer<A> done, Consumer<Status> failed) {}
 
     void txn(TxnRequest request, Outcome<TxnResponse> outcome) {
@@ -104,7 +104,7 @@ final class InProcessClient {
         once(KVGrpc.getDeleteRangeMethod(), request, outcome);
     }
 
-    /// The lease that a client brings, or a new one if it brings none.
+    /// Completes with the given lease ID, or grants a new lease if it is 0.
     void lease(long given, Outcome<Long> outcome) {
         if (given != 0) {
             outcome.done().accept(given);
@@ -152,17 +152,17 @@ final class InProcessClient {
         }
     }
 
-    /// A watch under way.
+    /// An active watch.
     interface Watch {
-        /// Nothing is heard of it any more.
+        /// Cancels the watch, after which no callbacks run.
         void stop();
 
-        /// Asks for the next response.
+        /// Requests the next response.
         void next();
     }
 
-    /// Begins a watch. Nothing comes before [Watch#next] is called, and one response each time; when there is
-    /// nothing more to expect, `ended` says why.
+    /// Starts a watch. Each call to [Watch#next] delivers one response, and none is delivered before the first.
+    /// `ended` receives the reason when the watch ends.
     Watch watch(WatchCreateRequest.Builder what, Consumer<WatchResponse> responses, Consumer<Status> ended) {
         var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var watchListener = new WatchListener(call, responses, ended);

@@ -33,7 +33,7 @@ final class LeaderObserver {
     @GuardedBy("this")
     private @Nullable Watch watch;
 
-    /// The client is behind, and the watch waits for it.
+    /// Whether the watch is paused until the client is ready.
     @GuardedBy("this")
     private boolean behind;
 
@@ -69,7 +69,7 @@ final class LeaderObserver {
         }
     }
 
-    /// Tells of a leader and watches it from then on.
+    /// Sends a leader to the client and starts watching its key.
     private void follow(ResponseHeader header, KeyValue leader) {
         tell(header, leader);
         var what = WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1);
@@ -123,7 +123,7 @@ final class LeaderObserver {
         }
     }
 
-    /// Asks for what comes next, now or when the client can take it.
+    /// Requests the next watch response, now or when the client is ready.
     private void next() {
         Watch on;
         synchronized (this) {

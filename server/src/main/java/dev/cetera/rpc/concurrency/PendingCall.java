@@ -18,7 +18,7 @@ final class PendingCall<A> {
     @GuardedBy("this")
     private boolean gone;
 
-    /// To be made before the service's method returns.
+    /// Wraps a call's observer. Must be called before the service method returns.
     PendingCall(StreamObserver<A> observer) {
         this.observer = (ServerCallStreamObserver<A>) observer;
         this.observer.setOnCancelHandler(this::leave);
@@ -35,7 +35,7 @@ final class PendingCall<A> {
         }
     }
 
-    /// Begins, unless the client has gone by now.
+    /// Starts the waiter, unless the client has already cancelled.
     void stands(QueueWaiter its) {
         synchronized (this) {
             if (gone) {
@@ -53,7 +53,7 @@ final class PendingCall<A> {
         }
     }
 
-    /// Errors of these services have a text and no code, as in etcd.
+    /// Fails the call. As in etcd, errors of these services keep their message but have the code `UNKNOWN`.
     void refuse(Status why) {
         if (!observer.isCancelled()) {
             var text = why.getDescription();

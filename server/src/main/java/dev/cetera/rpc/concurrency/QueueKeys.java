@@ -19,23 +19,23 @@ final class QueueKeys {
         return name.concat(ByteString.copyFromUtf8("/"));
     }
 
-    /// Of one candidate: the lease in hexadecimal, with a sign if it has one.
+    /// Returns a contender's key, which ends in the lease ID as signed hexadecimal.
     static ByteString of(ByteString name, long lease) {
         return prefix(name).concat(ByteString.copyFrom(Long.toString(lease, 16), StandardCharsets.US_ASCII));
     }
 
-    /// The first key after all that begin with a prefix; `prefix` ends in a slash, so there is one.
+    /// Returns the range end of a prefix. `prefix` ends in a slash, so its last byte can be incremented.
     static ByteString end(ByteString prefix) {
         int last = prefix.size() - 1;
         return prefix.substring(0, last).concat(ByteString.copyFrom(new byte[] {(byte) (prefix.byteAt(last) + 1)}));
     }
 
-    /// Who was first of those that are there.
+    /// Returns a request for the key with the lowest create revision, which is the owner's.
     static RangeRequest first(ByteString name) {
         return one(name, SortOrder.ASCEND).build();
     }
 
-    /// Who was the last before a revision.
+    /// Returns a request for the last key created before a revision.
     static RangeRequest lastBefore(ByteString name, long revision) {
         return one(name, SortOrder.DESCEND).setMaxCreateRevision(revision - 1).build();
     }
@@ -63,7 +63,7 @@ final class QueueKeys {
                 .build();
     }
 
-    /// That a key was last written at a revision.
+    /// Returns a compare that succeeds if the key's mod revision equals `revision`.
     static Compare changedAt(ByteString key, long revision) {
         return Compare.newBuilder()
                 .setResult(Compare.CompareResult.EQUAL)
@@ -82,7 +82,7 @@ final class QueueKeys {
         return RequestOp.newBuilder().setRequestPut(put).build();
     }
 
-    /// Writes a key that is there without changing it.
+    /// Returns a put that rewrites an existing key with its current value and lease.
     static RequestOp putAsItIs(ByteString key) {
         var put = PutRequest.newBuilder().setKey(key).setIgnoreValue(true).setIgnoreLease(true);
         return RequestOp.newBuilder().setRequestPut(put).build();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its own lock, because the client may cancel at any time. Its own steps run sequentially.
 final class QueueWaiter {
-    /// What becomes of the value of a key of the same lease that is there already. It stands for this candidate.
+    /// What to do with the value of an existing key for the same lease. That key then represents this contender.
     enum Existing {
         KEEP,
         REPLACE
@@ -52,10 +52,10 @@ final class QueueWaiter {
     private final AcquireRequest acquireRequest;
     private final Outcome<Acquired> outcome;
 
-    // ---- one step after the other ----
-    /// At which the key was created: its place in the line.
+    // State of the sequential steps
+    /// The create revision of the key, which is its position in the queue.
     private long revision;
-    /// Of the moment in which this call wrote the key.
+    /// The header of the response in which this call wrote the key.
     private ResponseHeader entered = ResponseHeader.getDefaultInstance();
 
     @GuardedBy("this")
@@ -85,7 +85,7 @@ final class QueueWaiter {
         calls.txn(request, new Outcome<>(this::entered, outcome.failed()));
     }
 
-    /// The client has gone.
+    /// Stops waiting, because the client has cancelled.
     void cancel() {
         Watch stopped;
         synchronized (this) {
@@ -103,8 +103,9 @@ final class QueueWaiter {
         return cancelled;
     }
 
-    /// A client that has gone may have been told by another call with its lease that it has what it wants. So what is
-    /// held is not taken away, unless the client can't come back to it, or nobody was told of a key that is new.
+    /// Handles the result of writing the key. A cancelled call keeps an existing key that owns the lock if the
+    /// client supplied the lease, because another call with that lease may have reported success. In all other
+    /// cases it deletes the key.
     private void entered(TxnResponse done) {
         entered = done.getHeader();
         revision = done.getSucceeded()
@@ -126,7 +127,7 @@ final class QueueWaiter {
         outcome.done().accept(new Acquired(acquireRequest.key(), revision, entered, checked));
     }
 
-    /// Looks in one moment who is right before it and whether its own key is still there.
+    /// Reads the predecessor and this contender's own key in one transaction.
     private void look() {
         var request = TxnRequest.newBuilder()
                 .addSuccess(QueueKeys.op(QueueKeys.lastBefore(acquireRequest.name(), revision)))
@@ -153,7 +154,7 @@ final class QueueWaiter {
         }
     }
 
-    /// Writes the key that another call was the last to write: that one may be about to take it away.
+    /// Rewrites the key after another call has written it, because that call may be about to delete it.
     private void claim() {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()
@@ -199,7 +200,7 @@ final class QueueWaiter {
             }
         }
         if (on == null) {
-            return; // the client has gone
+            return; // the client has cancelled
         }
         if (gone) {
             on.stop();
@@ -223,7 +224,7 @@ final class QueueWaiter {
         outcome.failed().accept(Status.UNKNOWN.withDescription(acquireRequest.lost()));
     }
 
-    /// The client is told when its key is gone, so that another try doesn't find it.
+    /// Deletes the key and then reports the error, so that a retry does not find the key.
     private void fail(Status why) {
         leave(() -> outcome.failed().accept(why));
     }
@@ -232,7 +233,7 @@ final class QueueWaiter {
         leave(() -> {});
     }
 
-    /// Takes the key away, if no other call has written it since. Should that fail, it goes with its lease.
+    /// Deletes the key unless another call has written it since. If that fails, the key expires with its lease.
     private void leave(Runnable then) {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()

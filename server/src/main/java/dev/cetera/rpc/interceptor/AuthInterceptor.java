@@ -31,7 +31,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         this.certificates = certificates;
     }
 
-    /// The same service with the gate before every method.
+    /// Returns the service with this interceptor in front of every method.
     public static ServerServiceDefinition service(
             ServerServiceDefinition plain, Node node, CertificateAuth certificates) {
         var guarded = ServerServiceDefinition.builder(plain.getServiceDescriptor());
@@ -89,13 +89,13 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             this.stream = ChunkedResponseSink.stream(call);
         }
 
-        /// Who listens from now on.
+        /// Returns the service's listener if the token has been verified, and otherwise this one.
         synchronized ServerCall.Listener<Q> listener() {
             return served != null ? served : this;
         }
 
-        /// Under the lock, for which [#onMessage] waits: a service asks for its first message before it is there to
-        /// listen, and the bytes of a message are gone when that returns.
+        /// Starts the call while holding the lock, which blocks [#onMessage]. A service requests its first
+        /// message before its listener exists, and a message's bytes are released once `onMessage` returns.
         @Override
         public synchronized void done(Caller caller) {
             serve(next.startCall(CallerContext.with(call, caller, stream), headers));

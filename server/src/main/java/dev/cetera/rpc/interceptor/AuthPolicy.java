@@ -13,19 +13,19 @@ import java.util.Set;
 enum AuthPolicy {
     /// A token is always resolved. At release 3.3, an invalid one is refused even while authentication is disabled.
     ALWAYS,
-    /// As [#ALWAYS], and refused in the words of the maintenance service.
+    /// Like [#ALWAYS], but errors have the raw form that the Maintenance service uses.
     RAW,
     /// [#RAW] at release 3.3, then [#ALWAYS].
     RAW_AT_FIRST,
     /// [#NEVER] at release 3.3, then [#WHEN_ON].
     OPEN_AT_FIRST,
-    /// Only while access control is on.
+    /// A token is resolved only while authentication is enabled.
     WHEN_ON,
-    /// As [#WHEN_ON], but a token that is not good is let through, as that of [dev.cetera.node.Caller.Unknown].
+    /// Like [#WHEN_ON], but a call with an invalid token proceeds as [dev.cetera.node.Caller.Unknown].
     LENIENTLY,
-    /// With each request of the call, by the service itself.
+    /// The service itself authenticates each request on the stream.
     LATER,
-    /// The method tells nothing that anybody may not know, or asks by itself.
+    /// No authentication: the method exposes nothing sensitive, or checks credentials itself.
     NEVER;
 
     private static final String PACKAGE = "etcdserverpb.";
@@ -75,7 +75,8 @@ enum AuthPolicy {
             entry("Auth/RoleGrantPermission", ALWAYS),
             entry("Auth/RoleRevokePermission", ALWAYS));
 
-    /// Services that ask nobody: what they do with keys they do through the others, on the caller's account.
+    /// The services that need no authentication. Any key access goes through the other services, with the caller's
+    /// credentials.
     private static final Set<String> OPEN_SERVICES = Set.of(
             "grpc.health.v1.Health",
             "grpc.reflection.v1.ServerReflection",
@@ -83,7 +84,7 @@ enum AuthPolicy {
             "v3lockpb.Lock",
             "v3electionpb.Election");
 
-    /// The policy at the presented release.
+    /// Returns the effective policy at the presented release.
     AuthPolicy at(Version release) {
         return switch (this) {
             case RAW_AT_FIRST -> Feature.CODED_AUTH_ERRORS.in(release) ? ALWAYS : RAW;

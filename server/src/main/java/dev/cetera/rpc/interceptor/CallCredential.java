@@ -52,7 +52,7 @@ public record CallCredential(
         return all == null ? null : all.iterator().next();
     }
 
-    /// Of the client's own certificate, whatever authorities stand above it; null when it has none.
+    /// Returns the common name of the client's leaf certificate, ignoring its issuers, or null if there is none.
     private static @Nullable String commonName(SSLSession session) {
         try {
             var name = session.getPeerCertificates()[0] instanceof X509Certificate certificate
@@ -60,7 +60,7 @@ public record CallCredential(
                     : "";
             return name.isEmpty() ? null : name;
         } catch (SSLPeerUnverifiedException _) {
-            return null; // it has shown none
+            return null; // the client presented no certificate
         }
     }
 }

@@ -21,7 +21,7 @@ public final class CallerContext {
         return caller == null ? NOBODY : caller;
     }
 
-    /// The same call with a caller. Nobody's calls stay as they are, so they cost nothing.
+    /// Returns the call with a caller attached. An anonymous call is returned unchanged, to avoid an allocation.
     static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Caller caller) {
         if (caller instanceof Caller.Anonymous) {
             return call;
@@ -29,21 +29,21 @@ public final class CallerContext {
         return with(call, CALLER, caller);
     }
 
-    /// The same call with a caller who had to be found out first.
+    /// Returns the call with a caller that may have been resolved asynchronously.
     ///
-    /// @param stream of the call, by [ChunkedResponseSink#stream] when it began
+    /// @param stream the stream ID that [ChunkedResponseSink#stream] returned when the call started
     static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Caller caller, int stream) {
         var attributes = call.getAttributes().toBuilder();
         return with(call, attributes.set(CALLER, caller).set(ChunkedResponseSink.STREAM, stream));
     }
 
-    /// What a call brings, for a service that asks with each of the call's requests.
+    /// Returns the call's credential, for a service that authenticates each request on a stream.
     public static CallCredential proof(ServerCall<?, ?> call) {
         var callCredential = call.getAttributes().get(PROOF);
         return callCredential == null ? CallCredential.NOTHING : callCredential;
     }
 
-    /// The same call with what it brings.
+    /// Returns the call with its credential attached.
     static <Q, A> ServerCall<Q, A> proving(ServerCall<Q, A> call, CallCredential callCredential) {
         return callCredential.equals(CallCredential.NOTHING) ? call : with(call, PROOF, callCredential);
     }

@@ -9,7 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.Set;
 
-/// Rejects all calls to a member that has diverged, except those for examining it. Thread-safe: stateless.
+/// Rejects all calls to a member that has diverged, except those needed to diagnose it. Stateless and thread-safe.
 public final class DivergenceInterceptor implements ServerInterceptor {
     private static final Set<String> SERVED = Set.of(
             MaintenanceGrpc.getStatusMethod().getFullMethodName(),

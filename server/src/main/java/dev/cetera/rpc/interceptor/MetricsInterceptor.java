@@ -26,10 +26,11 @@ import java.util.concurrent.atomic.LongAdder;
 /// treats this rejection as the end of all its watches. Errors are counted and sent in the form of the presented
 /// release. Thread-safe.
 public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
-    /// gRPC for Go tells a text with every end, though an empty one, and some clients know the end by it.
+    /// grpc-go always sends `grpc-message`, even if it is empty, and some clients rely on it to detect the end of a
+    /// call.
     private static final Status OK = Status.OK.withDescription("");
 
-    /// Of a call that may send many messages, for those that go past gRPC.
+    /// The call attribute that holds a streaming call's counter, for messages that bypass grpc-java.
     private static final Attributes.Key<Counter> SENT = Attributes.Key.create("cetera-sent");
 
     private final ServerCallHandler<Q, A> next;
@@ -54,9 +55,9 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         this.inFlight = inFlight;
     }
 
-    /// The same service with every method counted; its descriptor must be registered with the metrics.
+    /// Returns the service with every method counted. Its descriptor must be registered with the metrics.
     ///
-    /// @param unaryInFlight goes up and down with the unary calls under way
+    /// @param unaryInFlight tracks the number of unary calls in flight
     public static ServerServiceDefinition service(
             ServerServiceDefinition plain, Node node, GrpcMetrics metrics, LongAdder unaryInFlight) {
         var counted = ServerServiceDefinition.builder(plain.getServiceDescriptor());
@@ -79,15 +80,15 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
                 inFlight));
     }
 
-    /// Whether a client wants no answer of a member that knows no leader.
+    /// Returns whether the client requires the member to have a leader.
     public static boolean needsLeader(Metadata headers) {
         return "true".equals(headers.get(MetadataKeys.HAS_LEADER));
     }
 
-    /// Counts the messages that are sent on a call, but for those that are sent by it.
+    /// Returns the counter for messages that are sent on a call's stream without going through the call.
     public static Counter sent(ServerCall<?, ?> call) {
         var counter = call.getAttributes().get(SENT);
-        return counter == null ? new Counter() : counter; // nobody counts
+        return counter == null ? new Counter() : counter; // the call has no metrics
     }
 
     @Override
@@ -140,7 +141,7 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         @Override
         public void close(Status status, Metadata trailers) {
             if (unary && status.isOk()) {
-                counters.sent.increment(); // its one message, by whichever way it went
+                counters.sent.increment(); // counted here, because the response may bypass sendMessage
             }
             var reported = status.isOk() ? OK : ReleaseErrors.of(status, node.release());
             end(reported.getCode());
@@ -156,7 +157,8 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     }
 
     private static final class CountingListener<Q> extends SimpleForwardingServerCallListener<Q> {
-        /// By how much longer a request may have been on its way than the word that its client has given up.
+        /// A cancellation this close to the deadline counts as a timeout, because the request may have been in
+        /// transit longer than the cancellation.
         private static final long EARLY_MILLIS = 100;
 
         private final CountingCall<Q, ?> call;
@@ -172,8 +174,8 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             super.onMessage(message);
         }
 
-        /// A client that has waited in vain until its deadline says no more than one that has lost interest. But
-        /// alerts count the one and not the other: it is how they notice a cluster that hangs.
+        /// Counts a cancellation at the deadline as `DEADLINE_EXCEEDED`. It looks like any other cancellation
+        /// on the wire, but alerts rely on that code to detect a hung cluster.
         @Override
         public void onCancel() {
             var deadline = Context.current().getDeadline();

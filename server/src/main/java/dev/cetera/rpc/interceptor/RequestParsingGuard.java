@@ -32,7 +32,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
                 ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(limit));
     }
 
-    /// The requests are streams, since the service is one of streams.
+    /// Intercepts a call whose requests are input streams, because [#service] wraps the service that way.
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {

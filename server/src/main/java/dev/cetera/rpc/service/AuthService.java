@@ -62,7 +62,7 @@ final class AuthService {
         this.limits = limits;
     }
 
-    /// Puts a request into an entry.
+    /// Sets a request in a raft entry.
     private interface Entry<Q> extends BiFunction<InternalRaftRequest.Builder, Q, InternalRaftRequest.Builder> {}
 
     /// Adds the header to a response.

@@ -78,7 +78,7 @@ final class ClusterService {
                                 .build()));
     }
 
-    /// A unary call that keeps the caller's token, because a follower forwards it to the leader.
+    /// Starts a promotion as a unary call that keeps the caller's token, because a follower forwards it to the leader.
     private ServerCall.Listener<InputStream> startPromotion(
             ServerCall<InputStream, MemberPromoteResponse> call, Metadata metadata) {
         var token = CallCredential.tokenOf(metadata);

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// requires a leader, the stream ends after a long time without one, so that another member can renew the lease in
 /// time. Thread-safe.
 final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepAliveResponse> {
-    /// Requests that are taken before the answer to the first of them has left. gRPC holds 4 KiB for each answer
-    /// that a client doesn't read: all of them are as much as a client that watches may leave unread.
+    /// The maximum number of requests accepted ahead of unsent responses. grpc-java holds 4 KiB per unread
+    /// response, so the total equals the buffer limit of a watch client.
     static final int AT_ONCE = 16;
 
     private final Node node;
@@ -43,7 +43,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
     @Override
     public ServerCall.Listener<InputStream> startCall(
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
-        call.setOnReadyThreshold(1); // ready is who has taken everything
+        call.setOnReadyThreshold(1); // ready only when all responses have been written
         call.request(AT_ONCE);
         var stream = new Stream(call, node.as(CallerContext.of(call)));
         if (MetricsInterceptor.needsLeader(metadata)) {
@@ -52,19 +52,22 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         return stream;
     }
 
-    /// Guarded by itself: requests come on the event loop, answers from anywhere.
+    /// One keep-alive stream. Guarded by its own lock, because requests arrive on the event loop and results on any
+    /// thread.
     private final class Stream extends ServerCall.Listener<InputStream> {
         private final ServerCall<InputStream, LeaseKeepAliveResponse> call;
-        /// As the caller may use it.
+        /// The node, bound to the caller's identity.
         private final Node view;
         private final Runnable leaderless = this::endWithoutLeader;
 
-        /// Requests whose answers have not been sent, in order. The first of each lease that the node has not
-        /// answered is with the node, the others are not. Small at first, since most clients have one lease.
+        /// The requests whose responses have not been sent, in order. Only the first incomplete request of each
+        /// lease has been submitted to the node. The initial capacity is small, because most clients have one
+        /// lease.
         @GuardedBy("this")
         private final Queue<Renewal> waiting = new ArrayDeque<>(1);
 
-        /// Answers for which no further requests have been taken: that is done when all have left.
+        /// The number of responses sent since more requests were last requested, which happens once all
+        /// responses are written.
         @GuardedBy("this")
         private int sent;
 
@@ -82,7 +85,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             this.view = view;
         }
 
-        /// A request, and what the node says to it. Guarded by its stream.
+        /// One renewal request and its result. Guarded by the lock of its stream.
         private final class Renewal implements Callback<LeaseKeepAliveResponse> {
             final long lease;
 
@@ -134,7 +137,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             view.leaseRenew(renewal.lease, renewal);
         }
 
-        /// The first request for a lease that the node has not answered.
+        /// Returns the first incomplete request for a lease, or null.
         @GuardedBy("this")
         private @Nullable Renewal unanswered(long lease) {
             for (var renewal : waiting) {
@@ -145,7 +148,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             return null;
         }
 
-        /// The node has answered or refused; the other one is null.
+        /// Records the result of a renewal. Exactly one of the response and the refusal is non-null.
         private void end(Renewal renewal, @Nullable LeaseKeepAliveResponse answer, @Nullable Refusal refusal) {
             Renewal next;
             synchronized (this) {
@@ -154,7 +157,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 }
                 renewal.answer = answer;
                 renewal.refusal = refusal;
-                next = unanswered(renewal.lease); // before the client hears of it and may send one more
+                next = unanswered(renewal.lease); // before the response lets the client send another
                 sendInOrder();
             }
             if (next != null) {
@@ -163,7 +166,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             goOn();
         }
 
-        /// Sends the answers that are there, up to the first that is not. A refusal ends the stream in its turn.
+        /// Sends the completed responses, up to the first incomplete one. A refusal closes the stream when it
+        /// is reached.
         @GuardedBy("this")
         private void sendInOrder() {
             while (!closed && !waiting.isEmpty() && waiting.element().isOver()) {
@@ -196,7 +200,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             goOn();
         }
 
-        /// Asks for more requests, which may come from within, and so not under the lock.
+        /// Requests more messages, outside the lock because they may be delivered synchronously.
         private void goOn() {
             int more;
             synchronized (this) {

@@ -49,7 +49,7 @@ final class KvService {
                         .build();
     }
 
-    /// Answers with a reply that may still have to be read.
+    /// Serves a range. The key-values of the response may not have been read yet.
     void range(Node node, RangeRequest request, Callback<RangeEncoder> callback) {
         var why = !request.getSerializable() && node.isLearner()
                 ? Refusal.NOT_SUPPORTED_FOR_LEARNER
@@ -96,7 +96,7 @@ final class KvService {
     private void txn(Node node, TxnRequest request, Callback<TxnResponse> callback) {
         var why = RequestValidator.txn(request, limits.maxTxnOps());
         if (why == null && !(isRead(request.getSuccessList()) && isRead(request.getFailureList()))) {
-            why = orTooLarge(null, request); // a read is not proposed, so its size is no matter
+            why = orTooLarge(null, request); // a read-only txn is not proposed, so it has no size limit
         }
         if (why != null) {
             callback.refused(why);

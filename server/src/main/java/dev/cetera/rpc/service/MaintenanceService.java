@@ -41,7 +41,9 @@ final class MaintenanceService {
     private final Executor senders;
     private final HealthService health;
 
-    /// @param senders run what may wait for the disk
+    /// Creates the service.
+    ///
+    /// @param senders the executor for tasks that may block on the disk
     MaintenanceService(
             Node node, RpcLimits limits, Histogram snapshotDurations, Executor senders, HealthService health) {
         this.health = health;
@@ -116,7 +118,8 @@ final class MaintenanceService {
                 callback.refused(why);
             }
         });
-        // Only now, so that a caller without permission, who is rejected at once, cannot change the status.
+        // Report it only now, so that an unauthorized caller, which is rejected immediately, cannot change the health
+        // status.
         health.defragmenting(finished);
     }
 

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// is read after the client has consumed the previous one, so a large range needs little memory on either side. The
 /// stream is aborted if the client reads nothing for too long. Thread-safe.
 final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Chunk> {
-    /// Of key-values in one message, about: well below what clients take by default.
+    /// The approximate size of the key-values in one message, well below the default receive limit of clients.
     static final int CHUNK_BYTES = 256 * 1024;
 
     private static final Status SORTED =
@@ -49,9 +49,9 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         this.service = service;
     }
 
-    /// A partial answer.
+    /// A partial response.
     ///
-    /// @param end what it ends with, null when there are more to come
+    /// @param end the source of the header, `more` and `count` in the last chunk; null in all others
     record Chunk(List<KeyValue> kvs, @Nullable RangeEncoder end) {
         static final MethodDescriptor.Marshaller<Chunk> MARSHALLER = new MethodDescriptor.Marshaller<>() {
             @Override
@@ -65,7 +65,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             }
         };
 
-        /// The one field of a RangeStreamResponse.
+        /// The tag of the only field of a `RangeStreamResponse`.
         private static final int RESPONSE_TAG = 1 << 3 | 2;
 
         byte[] encoded() {
@@ -95,7 +95,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, Chunk> call, Metadata headers) {
-        call.request(2); // one more than there may be, so that a second one shows
+        call.request(2); // one more than allowed, to detect a second request
         return new Exchange(call);
     }
 
@@ -117,13 +117,13 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
         return filtered ? FILTERED : null;
     }
 
-    /// One call. Guarded by itself where the event loop and who reads the pieces meet.
+    /// One call. State that the event loop and the reader share is guarded by its own lock.
     private final class Exchange extends SingleRequestListener<RangeRequest, Chunk> implements Callback<RangeEncoder> {
-        /// Null before there is one, and after the end.
+        /// Null before the range is available, and after the call has ended.
         @GuardedBy("this")
         private @Nullable Remainder remainder;
 
-        /// A piece is being read.
+        /// Whether a chunk is being read.
         @GuardedBy("this")
         private boolean underWay;
 
@@ -165,7 +165,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             }
             goOn();
             if (call.isCancelled()) {
-                onCancel(); // it may have been told before there was anything to close
+                onCancel(); // the cancellation may have preceded the remainder
             }
         }
 
@@ -193,7 +193,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             synchronized (this) {
                 over = remainder;
                 if (over == null || underWay) {
-                    return; // the client has gone, or takes something after all
+                    return; // the client has cancelled, or has resumed reading
                 }
                 remainder = null;
             }
@@ -201,8 +201,8 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             call.close(StreamIdleTimeout.LOST, new Metadata());
         }
 
-        /// Has the next piece read if the client has room for it. Whether it has is looked at under the lock,
-        /// and a sign of it comes after it is so: none is missed.
+        /// Reads the next chunk if the client is ready. Readiness is checked under the lock, and `onReady`
+        /// fires after it changes, so no signal is lost.
         private void goOn() {
             Remainder next;
             synchronized (this) {
@@ -245,7 +245,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             boolean last = from.left == 0;
             synchronized (this) {
                 if (remainder == null) {
-                    return; // cancelled meanwhile
+                    return; // cancelled in the meantime
                 }
                 if (last) {
                     remainder = null;
@@ -257,17 +257,17 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 return;
             }
             synchronized (this) {
-                underWay = false; // not before it is sent: a call takes one message at a time
+                underWay = false; // only after the send, because sends must not overlap
             }
             goOn();
         }
 
-        /// What gRPC gets counts until there is room for the next message.
+        /// Sends a chunk, which counts as unsent until the call is ready for the next one.
         private void send(Chunk chunk, int bytes) {
             unsent(Math.max(LEAST_BYTES, bytes));
             call.sendMessage(chunk);
             if (call.isCancelled()) {
-                unsent(0); // the end may have been told before
+                unsent(0); // the cancellation may have been reported earlier
             }
         }
 

@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 /// Performs the checks that need only the request, in the same order as etcd. A null result means that the request is
 /// valid.
 final class RequestValidator {
-    /// What a proposal holds beside the request: the field's tag (at most 2 bytes) and length are counted
-    /// apart; this is the header's tag (2), its length (1), and an id of full length in it (11).
+    /// The size of a proposal's header: its tag (2), its length (1) and a full-length ID (11). The request field's
+    /// own tag (at most 2 bytes) and length are counted separately.
     private static final int PROPOSAL_HEADER = 14;
 
-    /// How many times the operations and compares of one branch a whole request may have. Each way down through
-    /// transactions in transactions is short, but there could be hundreds of thousands of them, for which everybody
-    /// else waits: here, and where every member applies them.
+    /// The limit on all operations and compares of a request, as a multiple of the limit per branch. Each path
+    /// through nested transactions is short, but there could be hundreds of thousands of paths, which would delay
+    /// all other requests here and when each member applies them.
     private static final int MOST_BRANCHES = 16;
 
     private RequestValidator() {}
 
-    /// A range that nobody can sort may stand in a transaction: members of etcd end when they apply it, and again
-    /// at each start.
+    /// Validates a range. An unknown sort option is rejected because the range may be part of a transaction: etcd
+    /// members crash when they apply it, and again on every restart.
     static @Nullable Refusal range(RangeRequest request) {
         if (request.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
@@ -51,7 +51,9 @@ final class RequestValidator {
         return request.getKey().isEmpty() ? Refusal.EMPTY_KEY : null;
     }
 
-    /// @param maxOps of one branch; a nested transaction gets what the one around it leaves
+    /// Validates a transaction.
+    ///
+    /// @param maxOps the operation limit of one branch; a nested transaction gets what its parent leaves unused
     static @Nullable Refusal txn(TxnRequest request, int maxOps) {
         var why = operations(request, maxOps);
         if (why == null && count(request) > (long) MOST_BRANCHES * maxOps) {
@@ -93,7 +95,7 @@ final class RequestValidator {
         return null;
     }
 
-    /// Operations and compares at all depths, in both branches.
+    /// Counts the operations and compares of both branches, at all depths.
     private static int count(TxnRequest request) {
         return request.getCompareCount() + count(request.getSuccessList()) + count(request.getFailureList());
     }
@@ -108,7 +110,7 @@ final class RequestValidator {
         return sum;
     }
 
-    /// Whether a request of this size would make a larger proposal than is allowed.
+    /// Returns whether a request of this size would exceed the proposal size limit.
     static boolean isTooLarge(int requestBytes, int maxBytes) {
         int lengthBytes = (38 - Integer.numberOfLeadingZeros(requestBytes | 1)) / 7;
         return (long) requestBytes + 1 + lengthBytes + PROPOSAL_HEADER > maxBytes;

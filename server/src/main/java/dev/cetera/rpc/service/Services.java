@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// The registry of a member's gRPC methods, by name. Other methods return `UNIMPLEMENTED`. Thread-safe: immutable
 /// except for one counter and the health status.
 public final class Services extends HandlerRegistry {
-    /// Methods whose one answer may be too long for gRPC.
+    /// The unary methods whose response may be too large for grpc-java to buffer.
     private static final Set<String> MAY_BE_LONG = Set.of(
             KVGrpc.getRangeMethod().getFullMethodName(),
             KVGrpc.getTxnMethod().getFullMethodName(),
@@ -43,10 +43,10 @@ public final class Services extends HandlerRegistry {
     private final HealthService health = new HealthService();
     private final int limit;
 
-    /// All services of one member.
+    /// Creates all services of one member.
     ///
-    /// @param others       those that are made elsewhere, the watch service above all
-    /// @param certificates whether clients are known by theirs
+    /// @param others services that are created elsewhere, chiefly the watch service
+    /// @param certificates whether client certificates identify users
     public Services(
             Node node,
             RpcLimits limits,
@@ -62,14 +62,14 @@ public final class Services extends HandlerRegistry {
                 certificates);
     }
 
-    /// As above; certificates are no matter.
+    /// Creates services that ignore client certificates.
     public Services(Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others) {
         this(node, limits, metrics, others, CertificateAuth.IGNORE);
     }
 
-    /// As above.
+    /// Creates services that ignore client certificates and send snapshots on the given executor.
     ///
-    /// @param senders run what may wait for the disk between two messages
+    /// @param senders the executor for tasks that may block on the disk between messages
     public Services(
             Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others, Executor senders) {
         this(node, limits, metrics, others, senders, CertificateAuth.IGNORE);
@@ -105,8 +105,9 @@ public final class Services extends HandlerRegistry {
         }
     }
 
-    /// The same method as gRPC must see it to leave the message itself to an [dev.cetera.rpc.ChunkedResponseSink]: of
-    /// one that answers with a single message it would demand to have sent it. On the wire there is no difference.
+    /// Declares a unary method as server-streaming, so that a [dev.cetera.rpc.ChunkedResponseSink] can send its
+    /// response: grpc-java fails a unary call that closes without sending a message through it. The wire format is
+    /// the same.
     private static <Q, A> ServerMethodDefinition<Q, A> asStream(ServerMethodDefinition<Q, A> method) {
         return ServerMethodDefinition.create(
                 method.getMethodDescriptor().toBuilder()
@@ -124,8 +125,8 @@ public final class Services extends HandlerRegistry {
         return MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight);
     }
 
-    /// These services and some more, of generated code. The more may wait for as long as their clients like, so
-    /// they don't count as calls that end by themselves.
+    /// Returns a registry with these services and additional generated ones. Their calls may block indefinitely, so
+    /// they are excluded from [#unaryInFlight].
     public HandlerRegistry and(List<ServerServiceDefinition> more, Node node, Metrics metrics) {
         return new ExtendedRegistry(
                 this,
@@ -140,7 +141,7 @@ public final class Services extends HandlerRegistry {
         health.reportDefragmentation();
     }
 
-    /// Unary calls that have not been answered yet.
+    /// Returns the number of unary calls that have not completed.
     public long unaryInFlight() {
         return unaryInFlight.sum();
     }

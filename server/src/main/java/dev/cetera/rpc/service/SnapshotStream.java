@@ -38,8 +38,10 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     private final Executor senders;
     private final long readMillis;
 
-    /// @param senders    run what may wait for the disk
-    /// @param readMillis for a client to take anything at all
+    /// Creates the handler.
+    ///
+    /// @param senders the executor for tasks that may block on the disk
+    /// @param readMillis the timeout for a client that reads nothing
     SnapshotStream(Node node, Histogram durations, Executor senders, long readMillis) {
         this.node = node;
         this.durations = durations;
@@ -50,7 +52,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     @Override
     public ServerCall.Listener<InputStream> startCall(
             ServerCall<InputStream, SnapshotResponse> call, Metadata metadata) {
-        call.request(1); // the one request says nothing, so its bytes are not looked at
+        call.request(1); // the request has no fields, so it is not parsed
         return new Download(call);
     }
 
@@ -58,11 +60,11 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     private final class Download extends ServerCall.Listener<InputStream> implements Callback<SnapshotSource> {
         private final ServerCall<InputStream, SnapshotResponse> call;
 
-        /// Null before there is an image, and after the end.
+        /// Null before the snapshot is open, and after the transfer has ended.
         @GuardedBy("this")
         private @Nullable Transfer transfer;
 
-        /// A sender works on it, or is about to.
+        /// Whether a sender task is running or scheduled.
         @GuardedBy("this")
         private boolean underWay;
 
@@ -122,7 +124,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             senders.execute(() -> send(next));
         }
 
-        /// Sends as much as the client takes.
+        /// Sends chunks for as long as the client is ready.
         private void send(Transfer next) {
             try {
                 while (mayGoOn()) {
@@ -135,15 +137,15 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                     }
                 }
             } catch (IOException | RuntimeException | Error broken) {
-                // Whatever it is, the image has to go: as long as it is there, the backend file grows.
+                // Close the snapshot on any failure, because the backend file grows while it is open.
                 LOG.error("failed to send database snapshot (" + broken.getMessage() + ")");
                 end(next, Status.UNKNOWN.withDescription(broken.getMessage()));
             }
         }
 
-        /// Whether another chunk is wanted; when it is not, the next sign of the client is waited for. Whether
-        /// the client is ready is looked at under the lock, and a sign that it is comes after it is: so none
-        /// is missed.
+        /// Returns whether to send another chunk. If the client is not ready, sending resumes at its next
+        /// `onReady`. Readiness is checked under the lock, and `onReady` fires after it changes, so no signal
+        /// is lost.
         private boolean mayGoOn() throws IOException {
             Transfer over;
             synchronized (this) {
@@ -171,7 +173,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             synchronized (this) {
                 late = transfer;
                 if (late == null || underWay) {
-                    return; // the client has gone, or takes something after all
+                    return; // the client has cancelled, or has resumed reading
                 }
                 underWay = true;
             }
@@ -184,7 +186,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private void end(Transfer ended, Status status) {
             synchronized (this) {
                 if (transfer == null) {
-                    return; // whatever fails now, nobody is there to be told
+                    return; // the call has already ended
                 }
                 transfer = null;
             }
@@ -196,7 +198,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             try {
                 call.close(status, new Metadata());
             } catch (IllegalStateException _) {
-                // After an Error in its own code gRPC has closed the call itself.
+                // grpc-java closes the call itself after an Error in its own code.
                 assert !status.isOk();
             }
         }
@@ -224,7 +226,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
             return over;
         }
 
-        /// The response lives until the next one is made: sending has copied its bytes by then.
+        /// Returns the next response. It aliases a buffer that the next call overwrites, by which time sending
+        /// has copied it.
         SnapshotResponse next() throws IOException {
             if (remaining == 0) {
                 over = true;
@@ -262,7 +265,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
     }
 
-    /// `20 kB [20480 bytes]`, in steps of 1000.
+    /// Formats a size in decimal units, such as `20 kB [20480 bytes]`.
     static String bytes(long size) {
         var units = "kMGTPE";
         double value = size;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// nothing here. The exception is a put that keeps the current value or lease: it needs the key to exist, and etcd
 /// members crash if it does not. Confined to one check.
 final class TxnKeyValidator {
-    /// Of arrays, because they are compared many bytes at a time: clients may choose long keys that are much alike,
-    /// and each is looked at again at every depth.
+    /// Keys are compared as arrays, because that comparison is vectorized. Clients may choose long keys with a
+    /// common prefix, and each key is compared again at every nesting level.
     private static final Comparator<byte[]> ORDER = Arrays::compareUnsigned;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
@@ -38,17 +38,17 @@ final class TxnKeyValidator {
         private static final long serialVersionUID = 1;
 
         Duplicate() {
-            super(null, null, false, false); // control flow within this class: no trace
+            super(null, null, false, false); // used only for control flow, so no stack trace
         }
     }
 
-    /// In order, not by hash: clients choose the keys, and could give all of them the same.
+    /// The keys that are put. A sorted set, because clients could choose keys with colliding hashes.
     private final SortedSet<byte[]> puts = new TreeSet<>(ORDER);
-    /// Begin to end, disjoint: what deletions cover.
+    /// The deleted key ranges, as disjoint intervals from start to end.
     private final TreeMap<byte[], byte[]> deleted = new TreeMap<>(ORDER);
-    /// The least key from which on everything is deleted, null for none.
+    /// The lowest start key of an open-ended deletion, or null if there is none.
     private byte @Nullable [] deletedFrom;
-    /// The greatest key that is put and keeps its value or lease, null for none.
+    /// The highest key of a put that keeps the current value or lease, or null if there is none.
     private byte @Nullable [] lastKeeping;
 
     private TxnKeyValidator() {}
@@ -67,7 +67,7 @@ final class TxnKeyValidator {
         }
     }
 
-    /// Whether a branch may change a key more than once; most have one put at most.
+    /// Returns whether a branch could modify a key more than once. Most branches have at most one write.
     private static boolean isInteresting(List<RequestOp> branch) {
         int changes = 0;
         for (var op : branch) {
@@ -127,7 +127,9 @@ final class TxnKeyValidator {
         }
     }
 
-    /// @param key that is put and keeps its value or lease, null for none
+    /// Records a put that keeps the current value or lease.
+    ///
+    /// @param key the key of the put, or null for none
     private void keep(byte @Nullable [] key) throws Duplicate {
         if (key == null) {
             return;
@@ -140,7 +142,9 @@ final class TxnKeyValidator {
         }
     }
 
-    /// @param key from which on everything is deleted, null for none
+    /// Records an open-ended deletion.
+    ///
+    /// @param key the start key of the deletion, or null for none
     private void coverFrom(byte @Nullable [] key) {
         if (key != null && (deletedFrom == null || ORDER.compare(key, deletedFrom) < 0)) {
             deletedFrom = key;
@@ -156,7 +160,7 @@ final class TxnKeyValidator {
         cover(key, end.isEmpty() ? Arrays.copyOf(key, key.length + 1) : end.toByteArray());
     }
 
-    /// Adds `[begin, end)`, merged with what it touches.
+    /// Adds `[begin, end)`, and merges it with overlapping and adjacent intervals.
     private void cover(byte[] begin, byte[] end) {
         if (ORDER.compare(begin, end) >= 0) {
             return;

@@ -13,14 +13,14 @@ import java.util.List;
 public final class MessageFramer extends OutputStream {
     private static final int LEAST_BYTES = 512;
 
-    /// Large arrays, and what came before each of them.
+    /// The large shared arrays, each preceded by the bytes written before it.
     private List<byte[]> before = List.of();
 
     private int beforeBytes;
     private byte[] bytes = {};
     private int filled;
     private int messages;
-    /// What is taken next is mostly as long as what was taken last.
+    /// The initial buffer size. A batch is usually about as large as the previous one.
     private int expected = LEAST_BYTES;
 
     void add(WatchMessage message) throws IOException {
@@ -39,12 +39,12 @@ public final class MessageFramer extends OutputStream {
         messages++;
     }
 
-    /// Of what has been added since the last [#take].
+    /// Returns the number of bytes added since the last [#take].
     public int size() {
         return beforeBytes + filled;
     }
 
-    /// Gives away what there is, and begins anew.
+    /// Returns the accumulated messages and resets the framer.
     public DirectConnection.Frames take() {
         var taken = new DirectConnection.Frames(before, bytes, filled, messages);
         expected = Math.max(LEAST_BYTES, filled);

@@ -46,8 +46,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private final Leader leader;
     private final WatchSender way;
 
-    // ---- whoever turns it only ----
-    /// Of the last watch; all of them come with the same token or certificate.
+    // State confined to the dispatcher thread
+    /// The caller of the latest watch. All watches of a call use the same token or certificate.
     private Caller caller = new Caller.Anonymous();
 
     private @Nullable WatchStream stream;
@@ -62,13 +62,13 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         this.way = WatchSender.of(call, limits.unreadBytes(), this::onReady, watching.onTheWay(), watching.memory());
     }
 
-    /// Called on the event loop, before anybody else has the call.
+    /// Sends the headers and opens the call. Runs on the event loop, before any other thread has the call.
     void begin() {
         call.sendHeaders(new Metadata());
         watching.open(this);
     }
 
-    // ---- event loop ----
+    // Event loop methods
 
     @Override
     public void onMessage(InputStream message) {
@@ -90,8 +90,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         }
     }
 
-    /// The one place where a watch begins. Who the caller is, is asked with each: a token may have ended since
-    /// the last one.
+    /// Authenticates and creates a watch; all watches start here. The token is checked for each watch, because it
+    /// may have expired since the previous one.
     private void create(WatchCreateRequest request) {
         if (request.getStartRevision() < 0
                 && Feature.NEGATIVE_WATCH_REVISION_REJECTED.in(watching.member().release())) {
@@ -118,7 +118,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         });
     }
 
-    /// The range is judged exactly as the client sent it: its end is what tells one key from all that follow.
+    /// Authorizes and creates a watch. The range is checked exactly as sent, because its end distinguishes a single
+    /// key from an open-ended range.
     private void create(WatchCreateRequest request, Caller known) {
         var spec = spec(request);
         command((hub, open) -> {
@@ -170,7 +171,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             switch (filter) {
                 case NOPUT -> puts = false;
                 case NODELETE -> deletes = false;
-                case UNRECOGNIZED -> {} // as etcd: a filter of a later release filters nothing
+                case UNRECOGNIZED -> {} // as in etcd, an unknown filter is ignored
             }
         }
         return new WatchSpec(
@@ -191,15 +192,15 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         });
     }
 
-    // ---- whoever turns it ----
+    // Dispatcher thread methods
 
-    /// Registers the call with the hub, unless it has ended before it began.
+    /// Registers the call with the hub.
     void open(WatchHub hub, long nowNanos) {
         stream = hub.open(this, nowNanos);
     }
 
-    /// Rights have changed: ends the watches that are not the caller's to have any more. How old the rights
-    /// are that its token was given under is no matter for a watch that it has already.
+    /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
+    /// token is ignored for existing watches.
     void judgeAgain(WatchHub hub) {
         var who = caller.ofNow();
         if (stream != null) {
@@ -211,7 +212,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         return leader == Leader.NEEDED;
     }
 
-    /// Ends the call from our side.
+    /// Ends the call from the server side.
     void end(WatchHub hub, Status status) {
         if (!ended) {
             close(hub);
@@ -250,7 +251,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     public void send(Response response) {
         way.send(WatchMessage.of(watching.header(response.revision()), response));
         if (response.created()) {
-            way.flush(); // or it might share a frame with events behind it, which some clients do not expect
+            way.flush(); // some clients fail if this shares a frame with later events
         } else if (!flushing) {
             flushing = true;
             watching.flushLater(this);

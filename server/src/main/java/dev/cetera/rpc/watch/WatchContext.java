@@ -9,29 +9,29 @@ import org.jspecify.annotations.Nullable;
 
 /// The member state that watches depend on. Thread-safe; the methods only read memory.
 public interface WatchContext {
-    /// For response headers.
+    /// Returns the cluster ID, for response headers.
     long clusterId();
 
-    /// For response headers.
+    /// Returns the member ID, for response headers.
     long memberId();
 
-    /// The raft term, for response headers.
+    /// Returns the raft term, for response headers.
     long term();
 
-    /// Whether some member is known to lead.
+    /// Returns whether this member knows a leader.
     boolean hasLeader();
 
-    /// Finds out whom a token was given to; refused when it is not good.
+    /// Resolves a token to its user. The callback is refused if the token is invalid.
     void identify(String token, Callback<Caller> callback);
 
-    /// The presented release.
+    /// Returns the presented release.
     Version release();
 
-    /// Why a caller may not watch a range, written as in a request; null if it may.
+    /// Returns why a caller may not watch a range, or null if it may. The range is given as in the request.
     @Nullable
     Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd);
 
-    /// Another number whenever callers may have other rights than before.
+    /// Returns a value that changes whenever permissions may have changed.
     long rightsMoment();
 
     static WatchContext of(Node node) {

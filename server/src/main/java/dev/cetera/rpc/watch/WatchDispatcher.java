@@ -45,29 +45,30 @@ public final class WatchDispatcher {
     /// @param wake called by a producer after it has submitted work; must not block
     public record Environment(TimeSource time, Executor past, Runnable wake) {}
 
-    /// Pages read at once. They are work of lesser urgency than any put.
+    /// The maximum number of history pages read concurrently. These reads have lower priority than writes.
     static final int PAGES_AT_ONCE = 2;
 
-    /// When clients have not taken so much, a share of the heap, they are given the past in small pages.
+    /// The unsent bytes of all clients above which history is read in small pages.
     private static final long MUCH_ON_THE_WAY = Runtime.getRuntime().maxMemory() / 16;
 
     private static final long SMALL_PAGE_BYTES = 64 << 10;
 
-    /// Beyond this, a share of the heap, nobody is given a revision with many previous values.
+    /// The unsent bytes of all clients above which revisions with many previous values are held back.
     private static final long MOST_ON_THE_WAY = Runtime.getRuntime().maxMemory() / 4;
 
-    /// For those that have few, as almost all do.
+    /// The minimum budget for previous values, which is enough for almost all revisions.
     private static final long LEAST_ROOM = 4 << 20;
 
-    /// So often somebody who needs more gets it all the same: what others leave unread may stay for long.
+    /// The interval at which one catch-up may exceed the budget, because other clients may leave data unread for a
+    /// long time.
     private static final long EXCEPTIONS_APART_NANOS = 60_000_000_000L;
 
-    /// Commands between two looks at the ring.
+    /// The maximum number of commands run between two dispatches from the ring.
     private static final int COMMANDS_PER_TURN = 256;
 
     private static final long TICK_NANOS = 100_000_000L;
 
-    /// Checks in a row without a leader after which calls that need one end, as in etcd.
+    /// The number of consecutive leaderless checks after which calls that require a leader end, as in etcd.
     private static final int CHECKS_WITHOUT_LEADER = 3;
 
     private final EventRing ring;
@@ -82,19 +83,19 @@ public final class WatchDispatcher {
     private final Queue<Command> inbox = new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
 
-    /// Whether anybody waits for events. Written before a turn looks at the ring, and read after the ring was
-    /// written: what is appended unseen is found by the turn that begins to care, the next turn of all is soon
-    /// enough otherwise.
+    /// Whether there are any watchers. A turn writes this before it reads the ring, and the applier reads it after
+    /// writing the ring. An append that skips the wakeup is therefore seen by the turn that sets the flag; while it
+    /// is unset, the next regular turn is soon enough.
     private volatile boolean watched;
 
-    /// [WatchHub#needed] as of the last turn. Where it is too high by now, watchers read from the store.
+    /// The value of [WatchHub#needed] at the last turn. If it is now too high, watchers catch up from the store.
     private volatile long needed;
 
-    // ---- whoever turns it only ----
+    // State confined to the dispatcher thread
     private final WatchHub hub;
     private final WatchHeaders headers;
     private final Set<WatchCall> calls = new LinkedHashSet<>();
-    /// Those that were given something to send in this turn.
+    /// The calls that were given messages in this turn.
     private final List<WatchCall> toFlush = new ArrayList<>();
     /// Calls that were sent nothing because unread events filled their budget.
     private final Set<WatchCall> throttled = new LinkedHashSet<>();
@@ -104,11 +105,13 @@ public final class WatchDispatcher {
     private long nextLeaderCheckNanos;
     private long nextExceptionNanos;
     private int checksWithoutLeader;
-    /// The rights under which all watches were last looked at.
+    /// The value of [WatchContext#rightsMoment] at which all watches were last authorized.
     private long judgedAt;
 
-    /// @param ring                 empty, at the store's revision
-    /// @param electionTimeoutNanos between two looks for a leader
+    /// Creates a dispatcher.
+    ///
+    /// @param ring an empty ring at the store's revision
+    /// @param electionTimeoutNanos the interval between leader checks
     WatchDispatcher(
             EventRing ring,
             HistorySource store,
@@ -130,10 +133,10 @@ public final class WatchDispatcher {
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
     }
 
-    // ---- the member ----
+    // Methods for the member
 
-    /// Takes over the changes of the next revision; changes without events (nothing happened) are passed over.
-    /// Applier only. Call it when the store shows the revision and before the client is answered.
+    /// Publishes the changes of the next revision, unless they contain no events. Only the applier may call this,
+    /// after the revision is visible in the store and before the client receives its response.
     public void publish(Changes changes) {
         if (!changes.events().isEmpty()) {
             ring.append(changes);
@@ -146,7 +149,7 @@ public final class WatchDispatcher {
         }
     }
 
-    /// The store's content has been replaced as a whole and now stands at `revision`. Applier only.
+    /// Restarts at `revision` after the store's contents have been replaced. Only the applier may call this.
     public void restart(long revision) {
         ring.restart(revision);
         wake.run();
@@ -160,7 +163,7 @@ public final class WatchDispatcher {
         return counters;
     }
 
-    /// Opens no more calls; whoever turns it is to [#end] those that there are. Any thread.
+    /// Stops accepting calls. The driving thread must then [#end] the open ones. May be called from any thread.
     public void stop() {
         stopping = true;
         wake.run();
@@ -170,7 +173,7 @@ public final class WatchDispatcher {
         return stopping;
     }
 
-    // ---- calls, on any thread ----
+    // Methods for calls, on any thread
 
     void open(WatchCall call) {
         execute(target -> {
@@ -179,12 +182,12 @@ public final class WatchDispatcher {
         });
     }
 
-    /// Bytes that clients have been sent and have not taken yet.
+    /// Returns the bytes that have been sent to clients but not yet consumed.
     public long bytesOnTheWay() {
         return onTheWay.get();
     }
 
-    /// Where calls count them.
+    /// Returns the counter behind [#bytesOnTheWay], which the calls update.
     AtomicLong onTheWay() {
         return onTheWay;
     }
@@ -194,7 +197,7 @@ public final class WatchDispatcher {
         wake.run();
     }
 
-    // ---- whoever turns it ----
+    // Dispatcher thread methods
 
     /// See [WatchHub#ranges].
     public int ranges() {
@@ -215,20 +218,20 @@ public final class WatchDispatcher {
         throttled.remove(call);
     }
 
-    /// Tells the call that it is ready as soon as unread events fit their budget again.
+    /// Notifies the call that it is ready once unread events fit their budget again.
     void throttle(WatchCall call) {
         throttled.add(call);
     }
 
-    /// At the end of the turn.
+    /// Flushes the call at the end of this turn.
     void flushLater(WatchCall call) {
         toFlush.add(call);
     }
 
-    /// Does a little of everything there is to do.
+    /// Does a bounded amount of each kind of pending work.
     ///
-    /// @return whether there was anything
-    /// @throws IOException when the past can't be read; the member must stop then
+    /// @return whether there was any work
+    /// @throws IOException if history cannot be read, in which case the member must stop
     public boolean turn() throws IOException {
         boolean worked = false;
         for (int i = 0; i < COMMANDS_PER_TURN; i++) {
@@ -264,12 +267,12 @@ public final class WatchDispatcher {
         return worked;
     }
 
-    /// Whether nothing has been brought since the last turn that found nothing to do.
+    /// Returns whether no work has arrived since the last idle turn.
     boolean isIdle() {
         return inbox.isEmpty() && (!watched || ring.newest() == hub.dispatched()) && !stopping;
     }
 
-    /// How long it may rest at most, when nothing is brought meanwhile. Not positive when it may not.
+    /// Returns how long the driving thread may sleep if no work arrives. Zero or negative if a tick is due.
     long restNanos() {
         return nextTickNanos - time.nanos();
     }
@@ -280,8 +283,8 @@ public final class WatchDispatcher {
         List.copyOf(calls).forEach(call -> call.end(hub, Refusal.STOPPED.status()));
     }
 
-    /// Before anything is dispatched, and after it was settled up to where: an event that was applied after rights
-    /// were taken is not given to those who had them.
+    /// Reauthorizes all watches if permissions have changed. Must run after the revision to dispatch up to is fixed
+    /// and before dispatching, so that an event applied after a revocation never reaches the user who lost access.
     private void judgeAgainIfNeedBe() {
         long moment = member.rightsMoment();
         if (moment != judgedAt) {
@@ -294,7 +297,7 @@ public final class WatchDispatcher {
         return member;
     }
 
-    /// For previous values in what is sent next.
+    /// Returns the byte budget for previous values in the next responses.
     private long room() {
         return Math.max(LEAST_ROOM, MOST_ON_THE_WAY - onTheWay.get());
     }
@@ -340,7 +343,7 @@ public final class WatchDispatcher {
         }
     }
 
-    // ---- where pages are read ----
+    // History reader threads
 
     private void read(CatchUp page) {
         @Nullable Throwable failure = null;

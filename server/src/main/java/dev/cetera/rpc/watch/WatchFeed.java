@@ -25,7 +25,8 @@ public final class WatchFeed implements ChangeListener {
     @GuardedBy("this")
     private long joinedAt;
 
-    /// Applier only, in order; the store already shows the revision, and no client has been told of it.
+    /// Publishes a revision. Only the applier calls this, in order, after the revision is visible in the store and
+    /// before any client response.
     @Override
     public synchronized void accept(Changes changes) {
         if (watching != null && changes.revision() > joinedAt) {
@@ -33,7 +34,8 @@ public final class WatchFeed implements ChangeListener {
         }
     }
 
-    /// Applier only. Watching that joins later begins with the new content anyhow.
+    /// Restarts the dispatcher, if one has joined; one that joins later starts from the new contents anyway. Only
+    /// the applier calls this.
     @Override
     public synchronized void restart(long revision) {
         if (watching != null) {
@@ -41,10 +43,10 @@ public final class WatchFeed implements ChangeListener {
         }
     }
 
-    /// Makes the watching that is fed from here on; the caller turns it.
+    /// Creates the dispatcher that receives all later changes. The caller must drive it.
     ///
-    /// @param ring                 makes an empty one that begins after a revision
-    /// @param electionTimeoutNanos between two looks for a leader
+    /// @param ring creates an empty ring that starts after the given revision
+    /// @param electionTimeoutNanos the interval between leader checks
     public synchronized WatchDispatcher join(
             Store store,
             LongFunction<EventRing> ring,

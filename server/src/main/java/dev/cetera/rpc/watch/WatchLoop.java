@@ -18,8 +18,10 @@ public final class WatchLoop {
     private final Thread thread;
     private final Parker parker = new Parker();
 
-    /// @param watching makes what is to be turned, of what it needs
-    /// @param fatal    told, once, what broke watching; the member must stop then
+    /// Creates the dispatcher and its threads, without starting them.
+    ///
+    /// @param watching creates the dispatcher from its environment
+    /// @param fatal called once if the dispatcher fails, in which case the member must stop
     public WatchLoop(Function<WatchDispatcher.Environment, WatchDispatcher> watching, Consumer<Throwable> fatal) {
         this.fatal = fatal;
         this.past = Executors.newFixedThreadPool(
@@ -37,7 +39,7 @@ public final class WatchLoop {
         thread.start();
     }
 
-    /// Ends every call with "server stopped" and waits until the threads are gone.
+    /// Ends every call with "server stopped" and waits for the threads to exit.
     public void stop() throws InterruptedException {
         turns.stop();
         parker.end();

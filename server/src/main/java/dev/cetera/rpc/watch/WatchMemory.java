@@ -60,7 +60,8 @@ public final class WatchMemory {
         eventBytes.addAndGet(-bytes);
     }
 
-    /// Returns whether no stream may be sent more. Their watchers fall behind and catch up later.
+    /// Returns whether unread events exceed their budget, so that no stream may be sent more. Watchers then fall
+    /// behind and catch up later.
     boolean isFull() {
         return eventBytes.get() > eventLimitBytes;
     }

@@ -31,6 +31,8 @@ final class WatchMessage {
         this.response = response;
     }
 
+    /// Creates the message for a response.
+    ///
     /// @param header an encoded `ResponseHeader`
     static WatchMessage of(byte[] header, Response response) {
         var head = new byte[headSize(header, response)];
@@ -94,12 +96,12 @@ final class WatchMessage {
         response.events().writeTo(out);
     }
 
-    /// The message as gRPC takes it: of known length, and copied straight into its buffers.
+    /// Returns the message as a stream of known length, which grpc-java drains directly into its buffers.
     InputStream stream() {
         return new Body(this);
     }
 
-    /// Confined to whoever reads it. Reading byte by byte, which gRPC does not do, costs a copy.
+    /// The stream of one message, confined to its reader. Plain reads, which grpc-java does not use, make a copy.
     private static final class Body extends InputStream implements KnownLength, Drainable {
         private final WatchMessage message;
         private @Nullable InputStream copy;

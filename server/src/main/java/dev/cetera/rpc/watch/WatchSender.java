@@ -16,29 +16,30 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Sends a watch call's messages to its client. Confined to the thread that drives the dispatcher.
 sealed interface WatchSender {
-    /// Whether there is room. When it says no, the call is told as soon as there is some.
+    /// Returns whether another message may be sent. After it returns false, the call is notified when capacity is
+    /// available.
     boolean isReady();
 
-    /// Sends a message, with the next [#flush] at the latest if the client takes it then.
+    /// Sends a message, at the latest with the next [#flush] at which the client is ready.
     void send(WatchMessage message);
 
     void flush();
 
-    /// The call ends, from whichever side: what waits here for its client is let go.
+    /// Discards the queued messages when either side ends the call.
     void drop();
 
-    /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not taken a
+    /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not read a
     /// response for ten such ticks.
     default void evictIfStalled() {}
 
-    /// Ends the call behind all that has left here.
+    /// Closes the call after all messages that have been sent.
     void close(Status status);
 
-    /// The best way that a call has.
+    /// Returns the most efficient sender that the call supports.
     ///
-    /// @param room     for bytes that the client has not taken yet; when they are as many, there is none
-    /// @param ready    told when there is room again
-    /// @param onTheWay what all clients together have not taken yet, in bytes; counted here
+    /// @param room the number of unsent bytes at which the sender stops being ready
+    /// @param ready run when the sender becomes ready again
+    /// @param onTheWay the unsent bytes of all clients, which the sender updates
     static WatchSender of(
             ServerCall<?, WatchMessage> call, int room, Runnable ready, AtomicLong onTheWay, WatchMemory memory) {
         if (ChunkedResponseSink.of(call) instanceof DirectConnection directConnection
@@ -54,18 +55,18 @@ sealed interface WatchSender {
     /// accounted for and share their events with other recipients. The call's listener flushes when the client is
     /// ready for more.
     final class Unbatched implements WatchSender {
-        /// Counted for each message beside its bytes.
+        /// The overhead counted for each queued message.
         private static final long MESSAGE_BYTES = 128;
 
         private final ServerCall<?, WatchMessage> call;
         private final int room;
         private final AtomicLong onTheWay;
-        /// Unless it is empty, the call is not ready.
+        /// Non-empty only while the call is not ready.
         private final Queue<WatchMessage> waiting = new ArrayDeque<>();
 
         private long unsent;
-        /// From when there is no room until nothing waits. Watches that fall behind meanwhile need a page, which is
-        /// made for all of them, however few messages are taken of it.
+        /// Set when the limit is reached, and cleared only when the queue is empty. Watchers that fall behind
+        /// need a history page, which costs the same however few of its messages can be sent.
         private boolean full;
 
         private Unbatched(ServerCall<?, WatchMessage> call, int room, AtomicLong onTheWay) {
@@ -117,8 +118,8 @@ sealed interface WatchSender {
     /// Sends all of a client's messages from one dispatcher turn as a batch, because an event on a key with many
     /// watchers produces many messages.
     final class Batched implements WatchSender {
-        /// Counted for each pass beside its messages: what carries them costs some hundred bytes, and a client that
-        /// doesn't read could have small answers on their way by the thousand.
+        /// The overhead counted for each batch. A batch costs a few hundred bytes, and a client that does not
+        /// read could otherwise have thousands of small ones in flight.
         private static final int PASS_BYTES = 512;
 
         private static final int MAX_STALLED_TICKS = 10;
@@ -130,7 +131,7 @@ sealed interface WatchSender {
         private final Counter sent;
         private final Runnable ready;
         private final AtomicLong onTheWay;
-        /// Gathered, or on its way to the client. Grows here, falls on the event loop.
+        /// The bytes that are batched or in flight. Increased by the dispatcher thread and decreased on the event loop.
         private final AtomicInteger unsent = new AtomicInteger();
 
         private final WatchMemory memory;
@@ -172,7 +173,7 @@ sealed interface WatchSender {
             unsent.addAndGet(before == 0 ? PASS_BYTES + more : more);
             sent.increment();
             if (gathered.size() >= room / 2) {
-                flush(); // so that a long turn doesn't gather all that it has
+                flush(); // so that a long turn does not build one huge batch
             }
         }
 
@@ -199,7 +200,7 @@ sealed interface WatchSender {
             }
         }
 
-        /// Nothing waits here for longer than a turn.
+        /// Does nothing, because no message stays here for longer than a turn.
         @Override
         public void drop() {}
 
