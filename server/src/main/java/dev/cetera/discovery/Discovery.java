@@ -49,7 +49,7 @@ public final class Discovery {
         if (config.clustering().beginning() == Beginning.JOIN) {
             throw new IOException("discovery URL should not be set when joining existing initial cluster");
         }
-        // The URL as it is spelled goes into every member ID.
+        // The exact spelling of the URL is hashed into every member ID.
         var token = config.settings().text(usesUrl(config) ? "discovery" : "discovery-token");
         var urls =
                 config.addresses().advertisePeer().stream().map(Url::toString).toList();
@@ -59,8 +59,8 @@ public final class Discovery {
         return new Config.Bootstrap(with(config, "join", rendezvous -> rendezvous.join(config.name(), self)), token);
     }
 
-    /// Returns the initial cluster as `name=url,...` for a process that is no member: the discovered one, or else the
-    /// configured one. Nothing is registered.
+    /// Returns the initial cluster as `name=url,...` for a process that is not a member: the discovered one, or
+    /// else the configured one. Nothing is registered.
     public static String observe(Config config) throws IOException {
         if (usesSrv(config)) {
             return new SrvDiscovery(config, InetAddress::getByName).observe();
@@ -70,8 +70,9 @@ public final class Discovery {
                 : config.bootstrap().initialCluster();
     }
 
-    /// Returns the name that peers' certificates must have in place of their hosts, or "" for none. If any public CA is
-    /// trusted, only the domain's name shows that a forged SRV record has not led to a foreign host.
+    /// Returns the name that peer certificates must contain instead of their host names, or "" for none. If public
+    /// CAs are trusted, only the domain name proves that a forged SRV record has not redirected the member to
+    /// another host.
     public static String peerServerName(Config config) {
         var peers = config.security().peers();
         return peers.trust().isEmpty() && peers.authority().isEmpty() && !peers.auto()

@@ -11,7 +11,7 @@ interface Registry extends AutoCloseable {
     /// How long [#awaitChange] waits. Listing again after that detects a connection that has silently died.
     Duration WATCH_TIMEOUT = Duration.ofMinutes(1);
 
-    /// The largest response that is read.
+    /// The maximum size of a response.
     int MAX_RESPONSE_BYTES = 4 << 20;
 
     /// One member's entry.
@@ -38,7 +38,7 @@ interface Registry extends AutoCloseable {
     /// The service's address, for the log.
     String address();
 
-    /// Whether a member may start again under an ID that is registered already.
+    /// Whether a member may restart under an ID that is already registered.
     boolean allowsRepeatedRegistration();
 
     /// Returns the value of the size key.
@@ -46,7 +46,7 @@ interface Registry extends AutoCloseable {
 
     Listing list() throws IOException, InterruptedException;
 
-    /// Idempotent, so that it can be retried after a timeout.
+    /// Registers a member. Idempotent, so that it can be retried after a timeout.
     void register(Registration registration) throws IOException, InterruptedException;
 
     /// Waits for a change after `revision`, but may return without one.

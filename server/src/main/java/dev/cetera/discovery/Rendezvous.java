@@ -46,7 +46,7 @@ final class Rendezvous {
 
     /// Registers a member and returns the initial cluster once it is complete.
     ///
-    /// @throws ClusterFullException if other members took all places
+    /// @throws ClusterFullException if other members have filled the cluster
     String join(String name, Registration self) throws IOException, InterruptedException {
         int size = size();
         var first = first(size, list());

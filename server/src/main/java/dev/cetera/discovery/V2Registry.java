@@ -42,7 +42,7 @@ final class V2Registry implements Registry {
             long createdIndex,
             @Nullable List<@Nullable Node> nodes) {}
 
-    /// A result has a node, and an error has a code.
+    /// A response body, with a node on success and an error code on failure.
     record Body(
             @Nullable Node node,
             int errorCode,
@@ -53,6 +53,8 @@ final class V2Registry implements Registry {
     private final String url;
     private final HttpClient client;
 
+    /// Creates a registry for a discovery URL.
+    ///
     /// @param proxy the value of `--discovery-proxy`; may be empty
     V2Registry(String url, String proxy) throws IOException {
         var _ = parse(url)
@@ -130,7 +132,7 @@ final class V2Registry implements Registry {
         var body = body(call(request("/" + registration.id() + "?prevExist=false")
                 .header("Content-Type", "application/x-www-form-urlencoded")
                 .PUT(HttpRequest.BodyPublishers.ofString(form))));
-        // The key was absent from the listing, so an attempt that timed out has created it.
+        // The key was absent from the listing, so if it exists now, an earlier attempt that timed out created it.
         if (body.errorCode() != NODE_EXISTS) {
             var _ = node(body);
         }
@@ -160,7 +162,7 @@ final class V2Registry implements Registry {
                 .orElseThrow(() -> new UnavailableException("the request to the discovery service timed out"));
     }
 
-    /// Returns empty on a timeout, which also covers the body.
+    /// Sends a request and returns empty if it times out. The timeout includes reading the body.
     private Optional<HttpResponse<String>> send(HttpRequest.Builder request, Duration timeout)
             throws IOException, InterruptedException {
         var pending =

@@ -13,10 +13,10 @@ public final class AppendStats {
     /// Appends in one direction. The rates cover the latest samples, and are 0 after a second without any.
     public record Traffic(long count, double perSecond, double bytesPerSecond) {}
 
-    /// The appends sent to one follower, and the milliseconds that sending them took.
+    /// The appends sent to one follower, with their send latencies in milliseconds.
     public record Follower(
             long successes, long failures, double current, double sum, double squares, double minimum, double maximum) {
-        /// etcd's minimum before the first sample.
+        /// The initial statistics, with the minimum that etcd reports before the first sample.
         private static final Follower NONE = new Follower(0, 0, 0, 0, 0, 0x1p63, 0);
 
         public double average() {

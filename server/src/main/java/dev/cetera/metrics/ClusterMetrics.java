@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
-/// The members, connections and alarms that one member knows, and its feature gates. Thread-safe.
+/// The metrics of cluster members, peer connections, alarms and feature gates, as seen by one member. Thread-safe.
 public final class ClusterMetrics {
     /// An active alarm.
     public record Alarm(long member, String type) {}
@@ -50,7 +50,7 @@ public final class ClusterMetrics {
         return new Sample(1, List.of("alarm_type", alarm.type(), "server_id", Long.toHexString(alarm.member())));
     }
 
-    /// A connected peer became inactive.
+    /// Records that a connected peer became inactive.
     public void disconnected(long peer) {
         disconnects
                 .computeIfAbsent(

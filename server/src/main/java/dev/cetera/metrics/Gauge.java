@@ -10,8 +10,7 @@ public final class Gauge {
         source = () -> value;
     }
 
-    /// From now on the value is what the source says at the moment of reading; it must be cheap and safe from
-    /// any thread.
+    /// Computes the value from a source at each read. The source must be cheap and thread-safe.
     public void follow(DoubleSupplier newSource) {
         source = newSource;
     }

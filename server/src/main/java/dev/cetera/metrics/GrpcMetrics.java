@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Per-method RPC metrics. All methods of a service are exported from the start, at zero. Thread-safe.
 public final class GrpcMetrics {
-    /// Clients write their version themselves; the number of distinct labels is therefore bounded.
+    /// Limits the label cardinality, because clients can report any version.
     private static final int MAX_CLIENT_VERSIONS = 32;
 
     private static final String UNKNOWN = "unknown";
@@ -58,7 +58,7 @@ public final class GrpcMetrics {
         public final Counter received;
         public final Counter sent;
         private final Counter[] handled = new Counter[CODES.length];
-        /// Null when durations are not asked for.
+        /// Null if duration histograms are disabled.
         private final @Nullable Histogram handling;
 
         private final @Nullable Counter receiveFailures;
@@ -99,7 +99,7 @@ public final class GrpcMetrics {
                             "receive");
         }
 
-        /// The RPC ended.
+        /// Records a completed RPC.
         public void handled(Status.Code code, long startNanos) {
             handled[code.value()].increment();
             if (receiveFailures != null && (code == Status.Code.INTERNAL || code == Status.Code.RESOURCE_EXHAUSTED)) {
@@ -110,7 +110,7 @@ public final class GrpcMetrics {
             }
         }
 
-        /// A moment for [#handled], or 0 when durations are not asked for.
+        /// Returns the start time to pass to [#handled], or 0 if duration histograms are disabled.
         public long now() {
             return handling == null ? 0 : System.nanoTime();
         }
@@ -126,14 +126,14 @@ public final class GrpcMetrics {
         }
     }
 
-    /// Makes the counters of all methods of a service; registering one again changes nothing.
+    /// Creates the counters of all methods of a service. Idempotent.
     public synchronized void register(ServiceDescriptor service) {
         for (var method : service.getMethods()) {
             methods.computeIfAbsent(method.getFullMethodName(), _ -> new Method(registry, detail, method));
         }
     }
 
-    /// The counters of a method whose service is registered.
+    /// Returns the counters of a method whose service is registered.
     public synchronized Method of(MethodDescriptor<?, ?> method) {
         var known = methods.get(method.getFullMethodName());
         if (known == null) {
@@ -142,7 +142,7 @@ public final class GrpcMetrics {
         return known;
     }
 
-    /// Counts a request by the version its client says it has; null for a client that says none.
+    /// Counts a request by the API version that its client reports, which is null if it reports none.
     public void request(MethodDescriptor.MethodType type, @Nullable String clientVersion) {
         boolean unary = type == MethodDescriptor.MethodType.UNARY;
         var counters = unary ? unaryClients : streamClients;

@@ -12,7 +12,7 @@ public final class Histogram {
     private final long[] boundNanos;
     private final LongAdder[] buckets;
 
-    /// Whole lives of streams add up to more than a long holds.
+    /// A double, because the summed lifetimes of streams would overflow a long.
     private final DoubleAdder sumNanos = new DoubleAdder();
 
     private final double unitsPerNano;
@@ -30,17 +30,17 @@ public final class Histogram {
         return DoubleStream.iterate(first, bound -> bound * 2).limit(count).toArray();
     }
 
-    /// Buckets bounded by `first`, `2 * first`, ... seconds.
+    /// Returns a histogram with bucket bounds of `first`, `2 * first`, ... seconds.
     static Histogram seconds(double first, int count) {
         return new Histogram(doubling(first, count), 1e-9);
     }
 
-    /// Buckets bounded by `first`, `2 * first`, ... milliseconds.
+    /// Returns a histogram with bucket bounds of `first`, `2 * first`, ... milliseconds.
     static Histogram milliseconds(double first, int count) {
         return new Histogram(doubling(first, count), 1e-6);
     }
 
-    /// Buckets that Prometheus' libraries have for requests, in seconds.
+    /// Returns a histogram with the default buckets of the Prometheus client libraries, in seconds.
     static Histogram ofRequests() {
         return new Histogram(new double[] {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}, 1e-9);
     }
@@ -54,7 +54,7 @@ public final class Histogram {
         sumNanos.add((double) nanos);
     }
 
-    /// Observations so far.
+    /// Returns the number of observations.
     public long count() {
         long count = 0;
         for (var bucket : buckets) {
@@ -65,7 +65,7 @@ public final class Histogram {
 
     /// Writes `name_bucket`, `name_sum` and `name_count`.
     ///
-    /// @param labels `a="b",` with the comma, or empty
+    /// @param labels the formatted labels with a trailing comma, such as `a="b",`; may be empty
     void write(StringBuilder out, String name, String labels) {
         long running = 0;
         for (int i = 0; i < bounds.length; i++) {

@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// The metrics of the v2 proxy, under etcd's names. Thread-safe.
 public final class HttpProxyMetrics {
-    /// Clients choose the method, so others share one label value.
+    /// The methods with their own label value. All others share one, because clients can send any method.
     private static final Set<String> METHODS = Set.of("GET", "HEAD", "PUT", "POST", "DELETE");
 
     public final Registry registry = new Registry();

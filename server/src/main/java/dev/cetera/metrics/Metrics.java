@@ -21,7 +21,7 @@ public final class Metrics {
     public final V2Metrics v2 = new V2Metrics(registry);
     public final GrpcMetrics grpc;
 
-    /// How the RPCs are measured.
+    /// The level of detail of the RPC metrics.
     public enum Detail {
         BASIC,
         WITH_DURATIONS
@@ -37,7 +37,7 @@ public final class Metrics {
         return registry;
     }
 
-    /// The member and its part in the cluster.
+    /// The metrics of the member and its role in the cluster.
     public static final class Server {
         private volatile Supplier<Version> release = () -> Releases.DEFAULT;
 
@@ -102,13 +102,14 @@ public final class Metrics {
                     .set(1);
         }
 
-        /// Says which member this is, once it is known.
+        /// Exports the member ID, once it is known.
         public void identify(long memberId) {
             registry.gauge("etcd_server_id", "This member's id, as a label.", "server_id", Long.toHexString(memberId))
                     .set(1);
         }
 
-        /// Says which version the cluster agreed on, `3.3` say; empty before it has.
+        /// Exports the cluster version, such as `3.3`. The supplier returns an empty string until the version
+        /// is decided.
         public void clusterVersion(Supplier<String> version) {
             registry.info(
                     "etcd_cluster_version", "The version the cluster runs at, as a label.", "cluster_version", version);
@@ -119,7 +120,7 @@ public final class Metrics {
         }
     }
 
-    /// The log, the backend file and the snapshot files.
+    /// The metrics of the WAL, the backend and the snapshot files.
     public static final class Disk {
         public final Histogram walSync;
         public final Histogram walWrite;
@@ -180,7 +181,7 @@ public final class Metrics {
         }
     }
 
-    /// The key-value store and its watchers.
+    /// The metrics of the key-value store and its watchers.
     public static final class Mvcc {
         public final Gauge backendBytes;
         public final Gauge backendBytesInUse;

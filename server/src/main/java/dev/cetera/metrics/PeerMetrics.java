@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Peer traffic metrics under etcd's names, labeled by peer ID. Anyone who can reach the peer port can claim any ID, so
 /// IDs beyond a limit share one label. Thread-safe.
 public final class PeerMetrics {
-    /// More than a cluster ever has members, with those it had.
+    /// The maximum number of distinct peer labels. It exceeds the size of any cluster, including its former members.
     private static final int MAX_MEMBERS = 64;
 
     private static final String OTHERS = "others";
@@ -19,12 +19,12 @@ public final class PeerMetrics {
         this.registry = registry;
     }
 
-    /// Messages and link heartbeats written to a member's connection.
+    /// Records the bytes of messages and link heartbeats written to a member's connection.
     public void sent(long to, long bytes) {
         to(to).bytes.add(bytes);
     }
 
-    /// A message to a member was lost.
+    /// Records that a message to a member was dropped.
     public void sendFailed(long to) {
         to(to).failures.increment();
     }
@@ -33,12 +33,12 @@ public final class PeerMetrics {
         from(from).bytes.add(bytes);
     }
 
-    /// A message of a member came broken or was refused.
+    /// Records that a message from a member was malformed or rejected.
     public void receiveFailed(long from) {
         from(from).failures.increment();
     }
 
-    /// A probe was answered.
+    /// Records the round-trip time of a probe.
     public void roundTrip(long to, long nanos) {
         to(to).roundTrips.observeNanos(nanos);
     }
@@ -47,12 +47,12 @@ public final class PeerMetrics {
         to(to).snapshots.began();
     }
 
-    /// Ends what [#snapshotSendBegan] began.
+    /// Records the success of a transfer started with [#snapshotSendBegan].
     public void snapshotSent(long to, long nanos) {
         to(to).snapshots.succeeded(nanos);
     }
 
-    /// Ends what [#snapshotSendBegan] began.
+    /// Records the failure of a transfer started with [#snapshotSendBegan].
     public void snapshotSendFailed(long to) {
         to(to).snapshots.failed();
     }
@@ -61,12 +61,12 @@ public final class PeerMetrics {
         from(from).snapshots.began();
     }
 
-    /// Ends what [#snapshotReceiveBegan] began.
+    /// Records the success of a transfer started with [#snapshotReceiveBegan].
     public void snapshotReceived(long from, long nanos) {
         from(from).snapshots.succeeded(nanos);
     }
 
-    /// Ends what [#snapshotReceiveBegan] began.
+    /// Records the failure of a transfer started with [#snapshotReceiveBegan].
     public void snapshotReceiveFailed(long from) {
         from(from).snapshots.failed();
     }
@@ -130,7 +130,7 @@ public final class PeerMetrics {
         }
     }
 
-    /// Snapshots in one direction.
+    /// The metrics of snapshot transfers in one direction.
     private static final class Snapshots {
         private final Counter successes;
         private final Counter failures;

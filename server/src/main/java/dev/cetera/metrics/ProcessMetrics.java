@@ -50,7 +50,7 @@ final class ProcessMetrics {
         }
     }
 
-    /// What dashboards of Go programs ask for, as far as a JVM has the same.
+    /// Registers the Go runtime metrics that dashboards query, where the JVM has an equivalent.
     private static void registerAsGo(Registry registry) {
         var memory = ManagementFactory.getMemoryMXBean();
         var threads = ManagementFactory.getThreadMXBean();
@@ -99,8 +99,8 @@ final class ProcessMetrics {
         }
     }
 
-    /// One of the sizes in the status of a process, which doesn't count them in pages: how large those are depends
-    /// on the kernel.
+    /// Returns a size from `/proc/self/status`, in bytes. That file reports kilobytes and not pages, whose size
+    /// depends on the kernel.
     static double bytes(String name, String status) {
         return status.lines()
                 .filter(line -> line.startsWith(name + ":"))

@@ -20,7 +20,7 @@ public final class Registry {
 
     private record Child(String labels, Object metric) {}
 
-    /// Tells a text, as the label of a gauge that is always 1.
+    /// An info metric: a gauge that is always 1 and carries its value in a label.
     private record Info(String label, Supplier<String> value) {}
 
     private record Totals(DoubleSupplier sum, DoubleSupplier count) {}
@@ -36,29 +36,29 @@ public final class Registry {
 
     private final Map<String, Family> families = new TreeMap<>();
 
-    /// A counter.
+    /// Registers a counter.
     ///
     /// @param labels alternating names and values
     public Counter counter(String name, String help, String... labels) {
         return add(Type.COUNTER, name, help, new Counter(), labels);
     }
 
-    /// A counter that somebody else keeps.
+    /// Registers a counter whose value is read from `source`.
     void counter(String name, String help, DoubleSupplier source, String... labels) {
         add(Type.COUNTER, name, help, new Gauge(), labels).follow(source);
     }
 
-    /// A counter of which somebody else knows the value.
+    /// Registers a counter whose value is supplied through the returned gauge.
     Gauge followingCounter(String name, String help) {
         return add(Type.COUNTER, name, help, new Gauge());
     }
 
-    /// A counter that etcd calls a gauge.
+    /// Registers a counter that etcd exports with the gauge type.
     Counter countingGauge(String name, String help) {
         return add(Type.GAUGE, name, help, new Counter());
     }
 
-    /// How often something happened and how long it took in all, without the distribution.
+    /// Registers a summary with a sum and a count, but no quantiles.
     void summary(String name, String help, DoubleSupplier sum, DoubleSupplier count) {
         var _ = add(Type.SUMMARY, name, help, new Totals(sum, count));
     }
@@ -67,12 +67,12 @@ public final class Registry {
         return add(Type.GAUGE, name, help, new Gauge(), labels);
     }
 
-    /// A text that somebody else keeps; while it is empty the family has no sample.
+    /// Registers an info metric. The family has no sample while the value is empty.
     void info(String name, String help, String label, Supplier<String> value) {
         var _ = add(Type.GAUGE, name, help, new Info(label, value));
     }
 
-    /// A gauge whose samples are collected at each scrape.
+    /// Registers a gauge whose samples are collected at each scrape.
     void collected(String name, String help, Supplier<List<Sample>> source) {
         var _ = add(Type.GAUGE, name, help, new Samples(source));
     }
@@ -105,7 +105,7 @@ public final class Registry {
         return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }
 
-    /// Everything, in order of name.
+    /// Renders all metric families, sorted by name.
     public synchronized String text() {
         var out = new StringBuilder(1 << 16);
         families.forEach((name, family) -> {
@@ -171,7 +171,7 @@ public final class Registry {
         out.append('\n');
     }
 
-    /// Without an exponent, and without a point where none is needed.
+    /// Formats a number without an exponent or an unnecessary decimal point.
     static String number(double value) {
         if (Double.isNaN(value)) {
             return "NaN";

@@ -11,7 +11,7 @@ public final class RequestMetrics {
     public final Counter leasesRenewed;
     public final Counter leasesRevoked;
 
-    /// Of granted leases.
+    /// The TTLs of granted leases.
     public final Histogram leaseTtl;
 
     private final Durations applies;

@@ -21,7 +21,9 @@ final class Ed25519Signatures extends BaseJWSProvider implements JWSSigner, JWSV
     private final EdECPublicKey publicKey;
     private final @Nullable PrivateKey privateKey;
 
-    /// @param privateKey null to verify only
+    /// Creates a signer and verifier.
+    ///
+    /// @param privateKey the signing key, or null to verify only
     Ed25519Signatures(EdECPublicKey publicKey, @Nullable PrivateKey privateKey) {
         super(Set.of(JWSAlgorithm.EdDSA));
         this.publicKey = publicKey;

@@ -18,7 +18,9 @@ import javax.crypto.spec.SecretKeySpec;
 final class HmacSignatures extends BaseJWSProvider implements JWSSigner, JWSVerifier {
     private final SecretKeySpec key;
 
-    /// @param secret not empty
+    /// Creates a signer and verifier.
+    ///
+    /// @param secret the shared secret, which must not be empty
     HmacSignatures(JWSAlgorithm method, byte[] secret) {
         super(Set.of(method));
         this.key = new SecretKeySpec(secret, "HmacSHA" + method.getName().substring(2));

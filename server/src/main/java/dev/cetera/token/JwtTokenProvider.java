@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// Issues and verifies JSON Web Tokens that carry the user name and the auth revision at which they were issued. A
 /// change of permissions makes them stale. A token whose claims have another shape is invalid. Thread-safe.
 public final class JwtTokenProvider implements TokenProvider {
-    /// Beyond it a JSON number is no integer any more.
+    /// The limit up to which a JSON number represents every integer exactly.
     private static final double MOST = 1L << 53;
 
-    /// No token of ours comes near; reading a larger one would be work for nothing.
+    /// The maximum token length. Valid tokens are far shorter, so longer ones are rejected without parsing.
     private static final int MAX_LENGTH = 16 << 10;
 
     private final JWSAlgorithm algorithm;
@@ -30,10 +30,10 @@ public final class JwtTokenProvider implements TokenProvider {
     private final long ttlSeconds;
     private final InstantSource clock;
 
-    /// Tokens of one way of signing; those of others are not read.
+    /// Creates a provider for one signing algorithm. Tokens with any other algorithm are rejected.
     ///
-    /// @param signer     null to verify only
-    /// @param ttlSeconds 0 for tokens without an end
+    /// @param signer the signer, or null to verify only
+    /// @param ttlSeconds the token lifetime, or 0 for tokens that never expire
     JwtTokenProvider(
             JWSAlgorithm algorithm,
             @Nullable JWSSigner signer,
@@ -65,7 +65,7 @@ public final class JwtTokenProvider implements TokenProvider {
             var payload = jwt.getPayload().toJSONObject();
             return payload == null || !isOfNow(payload) ? null : claim(payload);
         } catch (ParseException | JOSEException | RuntimeException _) {
-            return null; // whatever is wrong with it, it is no token of ours
+            return null; // any failure means that the token is invalid
         }
     }
 
@@ -79,8 +79,8 @@ public final class JwtTokenProvider implements TokenProvider {
         return null;
     }
 
-    /// In whole seconds, the last one included, as etcd does: the end in a token is cut to a whole second, and
-    /// one that was given for a second must not end at once.
+    /// Checks `exp` and `nbf` in whole seconds and inclusively, as etcd does. `exp` is truncated to a second, and a
+    /// token with a TTL of one second must not expire immediately.
     private boolean isOfNow(Map<String, Object> payload) {
         long now = clock.instant().getEpochSecond();
         return (!payload.containsKey("exp") || (payload.get("exp") instanceof Number end && now <= end.longValue()))

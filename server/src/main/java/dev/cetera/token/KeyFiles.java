@@ -24,7 +24,7 @@ final class KeyFiles {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\\s]+)-----END \\1-----");
 
-    /// What `openssl ecparam` writes in front of a key; the key names its curve itself.
+    /// The block that `openssl ecparam` writes before a key. It is skipped, because the key names its own curve.
     private static final String CURVE = "EC PARAMETERS";
 
     // DER in hexadecimal: the contents of an AlgorithmIdentifier, and the identifiers of P-256, P-384 and P-521.
@@ -69,7 +69,8 @@ final class KeyFiles {
         }
     }
 
-    /// The JDK reads only PKCS#8, so the bytes are also tried inside a PKCS#8 envelope for RSA and for their curve.
+    /// Parses a private key. The JDK reads only PKCS#8, so the bytes are also tried inside a PKCS#8 envelope for
+    /// RSA and for their curve.
     private static PrivateKey parsePrivate(byte[] der) throws GeneralSecurityException {
         var key = HexFormat.of().formatHex(der);
         var candidates = new ArrayList<>(List.of(key, pkcs8(RSA, key)));
@@ -117,7 +118,7 @@ final class KeyFiles {
         throw new GeneralSecurityException("the file contains no PEM-encoded key");
     }
 
-    /// The key knows its own kind; the JDK wants to be told.
+    /// Parses a public key by trying each algorithm, because the JDK needs the algorithm in advance.
     private static PublicKey parsed(byte[] der) throws GeneralSecurityException {
         GeneralSecurityException last = new GeneralSecurityException("unknown key algorithm");
         for (var kind : List.of("RSA", "EC", "Ed25519")) {

@@ -20,7 +20,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// Estimated size of a map entry, a session and the headers of its two strings.
     private static final long SESSION_BYTES = 160;
 
-    /// A token's user, and when it ends by this member's clock.
+    /// A token's user, and its expiry time by this member's clock.
     private static final class Session {
         final String user;
         volatile long deadlineNanos;
@@ -38,14 +38,14 @@ public final class SimpleTokenProvider implements TokenProvider {
     private final long limitBytes;
     private volatile boolean enabled;
 
-    /// An upper bound of the size of all sessions, which only [#evict] lowers. Confined to the applier.
+    /// An upper bound on the size of all sessions, which only [#evict] lowers. Confined to the applier.
     private long usedBytes;
 
-    /// No tokens yet.
+    /// Creates a provider with no tokens.
     ///
-    /// @param ttlNanos how long a token lives unused
-    /// @param nanos    the clock
-    /// @param random   must not be guessed by others
+    /// @param ttlNanos how long an unused token stays valid
+    /// @param nanos the clock
+    /// @param random the source of tokens, which must be unpredictable
     public SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random) {
         this(ttlNanos, nanos, random, Runtime.getRuntime().maxMemory() / 16);
     }
@@ -75,13 +75,13 @@ public final class SimpleTokenProvider implements TokenProvider {
         return session(token) == null;
     }
 
-    /// Also accepts the form that ends with the index before the entry.
+    /// Looks up a token's session. Also accepts a token that ends with the index before its entry.
     private @Nullable Session session(String token) {
         var session = sessions.get(token);
         return session != null || knownFrom(token) < 0 ? session : sessions.get(withIndexOffset(token, 1));
     }
 
-    /// Adds to the index at the end of a well-formed token.
+    /// Adds an offset to the index at the end of a well-formed token.
     public static String withIndexOffset(String token, int offset) {
         int start = token.indexOf('.') + 1;
         return token.substring(0, start) + (Long.parseLong(token, start, token.length(), 10) + offset);
@@ -112,7 +112,7 @@ public final class SimpleTokenProvider implements TokenProvider {
         sessions.values().removeIf(session -> now - session.deadlineNanos > 0);
     }
 
-    // ---- the applier's ----
+    // Methods for the applier
 
     @Override
     public void enabled() {
@@ -164,7 +164,7 @@ public final class SimpleTokenProvider implements TokenProvider {
         sessions.values().removeIf(session -> session.user.equals(user));
     }
 
-    /// Users may have gone and passwords changed since: better to ask all for theirs again.
+    /// Invalidates all tokens, because users may have been deleted or their passwords changed.
     @Override
     public void restart(boolean nowEnabled) {
         enabled = nowEnabled;

@@ -40,12 +40,12 @@ public final class TokenOptions {
 
     private TokenOptions() {}
 
-    /// Reads the flag, and the keys that it names.
+    /// Parses the flag and loads the keys that it names.
     ///
-    /// @param flag       of the command line
-    /// @param ttlSeconds how long a simple token lives unused; 0 is the default
-    /// @param nanos      the clock for it
-    /// @throws IOException when the flag or a file is not as it should be; the message is for the operator
+    /// @param flag the value of `--auth-token`
+    /// @param ttlSeconds how long an unused simple token stays valid; 0 for the default
+    /// @param nanos the clock for that TTL
+    /// @throws IOException if the flag or a key file is invalid, with a message for the operator
     public static TokenProvider tokens(String flag, long ttlSeconds, LongSupplier nanos) throws IOException {
         int comma = flag.indexOf(',');
         var kind = comma < 0 ? flag : flag.substring(0, comma);
@@ -107,7 +107,9 @@ public final class TokenOptions {
         return tokens;
     }
 
-    /// @param signer null without a private key
+    /// A signer and its verifier.
+    ///
+    /// @param signer the signer, or null without a private key
     private record Signatures(@Nullable JWSSigner signer, JWSVerifier verifier) {}
 
     private static Signatures symmetric(JWSAlgorithm method, String secretFile) throws IOException {
@@ -155,7 +157,8 @@ public final class TokenOptions {
         return value;
     }
 
-    /// A key that does not sign, or not for the other one, shows here and not at the first client.
+    /// Issues and verifies a test token, so that an unusable or mismatched key fails at startup and not at the
+    /// first login.
     private static void requireReadable(JwtTokenProvider tokens) throws IOException {
         TokenProvider.NewToken issued;
         try {

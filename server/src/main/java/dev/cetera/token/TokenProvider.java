@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Issues and verifies one kind of auth token. Thread-safe; no method blocks for long.
 public interface TokenProvider extends TokenListener {
-    /// Of a claim that is good under the rights of any moment.
+    /// The revision of a claim that is valid at every auth revision.
     long ANY_REVISION = -1;
 
-    /// What a token says.
+    /// The contents of a token.
     ///
-    /// @param revision of the rights that it was given under, or [#ANY_REVISION]
+    /// @param revision the auth revision at which the token was issued, or [#ANY_REVISION]
     record Claim(String user, long revision) {}
 
     /// A token that is about to be issued.
@@ -21,37 +21,37 @@ public interface TokenProvider extends TokenListener {
     /// @param signed the finished token, if it is self-contained; empty otherwise
     record NewToken(String logged, String signed) {}
 
-    /// What a token can tell by itself about when it may be read.
+    /// Returns the raft index that must be applied before a token can be verified.
     ///
-    /// @return the index of the entry that made it known, 0 when there is none, negative when it is no token
-    ///         at all
+    /// @return the index of the entry that registered the token, 0 if it needs none, or a negative value if the
+    ///     token is malformed
     long knownFrom(String token);
 
-    /// Whether [#read] may fail for a token only because the entry after [#knownFrom] is not applied yet. etcd 3.5 and
-    /// later end a simple token with the index before its entry.
+    /// Returns whether [#read] may fail for a token only because the entry after [#knownFrom] is not applied yet.
+    /// etcd 3.5 and later end a simple token with the index before its entry.
     default boolean mayNeedNextEntry(String token) {
         return false;
     }
 
-    /// What a token says; null when it is not, or not any more, good.
+    /// Returns a token's claim, or null if the token is invalid or has expired.
     @Nullable
     Claim read(String token);
 
-    /// Makes a token; null when this member gives none. May take some milliseconds.
+    /// Issues a token, or returns null if this member cannot issue any. May take a few milliseconds.
     ///
-    /// @param revision of the rights under which the password was found to be right
+    /// @param revision the auth revision at which the password was verified
     @Nullable
     NewToken issue(String user, long revision);
 
-    /// The error for a login with the right password when [#issue] returns null.
+    /// Returns the error for a login with the correct password when [#issue] returns null.
     default Refusal refusal() {
         return Refusal.AUTH_FAILED;
     }
 
-    /// Ends what has not been used for too long. Called about twice a second.
+    /// Removes expired tokens. Called about twice a second.
     void sweep();
 
-    /// No token is good, and none is given.
+    /// Returns a provider that accepts and issues no tokens.
     static TokenProvider none() {
         return new NopTokenProvider();
     }

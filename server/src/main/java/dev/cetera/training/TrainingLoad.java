@@ -39,7 +39,9 @@ final class TrainingLoad {
 
     private TrainingLoad() {}
 
-    /// @param args the directory of the certificates, an address without TLS, and addresses with mutual TLS
+    /// Runs the load.
+    ///
+    /// @param args the certificate directory, an address without TLS, and addresses with mutual TLS
     static void main(String[] args) throws InterruptedException, ExecutionException, IOException {
         var directory = Path.of(args[0]);
         var secure = List.of(args).subList(2, args.length);
@@ -75,7 +77,7 @@ final class TrainingLoad {
         channels.forEach(ManagedChannel::shutdownNow);
     }
 
-    /// Each channel has a new TLS context, so that its handshake resumes no session.
+    /// Opens a TLS channel. Each channel has a new TLS context, so that its handshake cannot resume a session.
     private static ManagedChannel connect(String address, Path directory, TrainingCertificates type)
             throws IOException {
         var credentials = TlsChannelCredentials.newBuilder()
@@ -126,17 +128,17 @@ final class TrainingLoad {
         var nobody = new StreamObserver<WatchResponse>() {
             @Override
             public void onNext(WatchResponse value) {
-                // That it is sent is all that is wanted.
+                // The events only need to be sent; their contents are ignored.
             }
 
             @Override
             public void onError(Throwable why) {
-                // So it ends, when all do.
+                // Expected when the channels are shut down.
             }
 
             @Override
             public void onCompleted() {
-                // Not by the member.
+                // The member never completes a watch.
             }
         };
         var watching = WatchGrpc.newStub(channel).watch(nobody);
